@@ -124,9 +124,9 @@ class SameOutputTest {
 
   @Test
   void leases_fromGrantToRevoke_lookTheSame() throws Exception {
-    both.learn("lease", GRANTED, "lease", "grant", "300");
-    both.learn("second", GRANTED, "lease", "grant", "0", "-w=json");
-    both.learn("third", GRANTED, "lease", "grant", "400", "-w=fields");
+    both.learn("lease", GRANTED, "lease", "grant", "3000");
+    both.learn("second", GRANTED, "lease", "grant", "6000", "-w=json");
+    both.learn("third", GRANTED, "lease", "grant", "9000", "-w=fields");
     both.compare("put", "session", "x", "--lease={lease}");
     for (String form : List.of("simple", "fields", "json")) {
       both.compare("get", "session", "-w", form);
@@ -144,6 +144,8 @@ class SameOutputTest {
     both.compare("lease", "keep-alive", "{lease}");
     both.compare("lease", "keep-alive", "{lease}", "--once");
     inAllForms("lease", "timetolive", "{lease}");
+    // This lease expires within seconds, so no later command may show it.
+    both.learn("shortest", GRANTED, "lease", "grant", "0");
     both.compare("lease", "grant", "soon");
     both.compare("lease", "grant");
     both.compare("lease", "revoke");
