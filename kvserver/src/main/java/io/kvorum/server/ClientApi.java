@@ -34,6 +34,7 @@ import io.kvorum.server.grpc.call.ClientServices;
 import io.kvorum.server.grpc.call.ConfirmedReads;
 import io.kvorum.server.grpc.call.LeaderRequiredStreams;
 import io.kvorum.server.grpc.call.MemberStanding;
+import io.kvorum.server.grpc.call.ReadBudget;
 import io.kvorum.server.grpc.call.ResponseHeaders;
 import io.kvorum.server.grpc.call.StorageQuota;
 import io.kvorum.server.grpc.call.Writes;
@@ -44,7 +45,6 @@ import io.kvorum.server.grpc.range.KvReads;
 import io.kvorum.server.grpc.range.LargeReads;
 import io.kvorum.server.grpc.range.PairBuffers;
 import io.kvorum.server.grpc.range.RangeStreams;
-import io.kvorum.server.grpc.range.ReadBudget;
 import io.kvorum.server.grpc.watch.ProgressTimers;
 import io.kvorum.server.grpc.watch.WatchService;
 import io.kvorum.server.observe.ServerMetrics;
@@ -213,7 +213,8 @@ final class ClientApi {
                 headers,
                 threads.loops(),
                 RangeStreams.Limits.of(
-                    budget.budgetBytes(), config.requests().sizes().requestBytes())),
+                    budget.budgetBytes(), config.requests().sizes().requestBytes()),
+                budget),
             metrics.reads());
     Compactions compactions =
         new Compactions(
@@ -233,7 +234,7 @@ final class ClientApi {
             threads.loops(),
             new ProgressTimers(
                 threads.clock(), jitter::nextDouble, config.requests().watchProgressInterval()),
-            WatchService.Sending.of(config.requests().sizes()),
+            WatchService.Sending.of(config.requests(), threads.nanoClock()),
             access);
     threads.every(TICK_MILLIS, _ -> service.tick());
     return service;

@@ -316,6 +316,11 @@ public record MemberConfig(
     public long directMemoryBytes() {
       return Math.addExact(readMemoryBytes, networkMemoryBytes);
     }
+
+    /// The part of the network memory that large watch responses may hold (decision 35).
+    public long watchMemoryBytes() {
+      return Math.ceilDiv(networkMemoryBytes, 4);
+    }
   }
 
   /// How the member compares its data with the other members' (spec/operations.md §5.9).

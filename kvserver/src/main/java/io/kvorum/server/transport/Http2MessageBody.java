@@ -5,6 +5,7 @@ import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.http2.Http2ConnectionEncoder;
 import io.netty.handler.codec.http2.Http2Error;
+import io.netty.handler.codec.http2.Http2Stream;
 import java.time.Duration;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
@@ -50,10 +51,12 @@ final class Http2MessageBody implements MessageBody {
 
   @Override
   public void reset() {
-    if (encoder.connection().stream(streamId) != null) {
+    Http2Stream stream = encoder.connection().stream(streamId);
+    if (stream != null) {
       ChannelFuture _ =
           encoder.writeRstStream(
               context, streamId, Http2Error.INTERNAL_ERROR.code(), context.newPromise());
+      stream.close(); // Netty would keep its data until the client has made room for the reset
       context.channel().flush();
     }
   }

@@ -41,6 +41,7 @@ import io.kvorum.server.grpc.call.ClientServices;
 import io.kvorum.server.grpc.call.ConfirmedReads;
 import io.kvorum.server.grpc.call.LeaderRequiredStreams;
 import io.kvorum.server.grpc.call.MemberStanding;
+import io.kvorum.server.grpc.call.ReadBudget;
 import io.kvorum.server.grpc.call.RecordingMeters;
 import io.kvorum.server.grpc.call.ResponseHeaders;
 import io.kvorum.server.grpc.call.ScriptedCommands;
@@ -51,7 +52,6 @@ import io.kvorum.server.grpc.range.LargeReads;
 import io.kvorum.server.grpc.range.PairBuffers;
 import io.kvorum.server.grpc.range.RangeStreams;
 import io.kvorum.server.grpc.range.RangeThreads;
-import io.kvorum.server.grpc.range.ReadBudget;
 import io.kvorum.server.read.LinearizableReads;
 import io.kvorum.server.read.ReadFailure;
 import io.kvorum.server.transport.EventLoops;
@@ -321,7 +321,8 @@ final class ServedStore implements AutoCloseable {
                 read -> threads.execute(() -> readFor(Caller.ofCurrentCall(), read)),
                 headers,
                 loops(),
-                RangeStreams.Limits.of(budget.budgetBytes(), MAX_REQUEST_BYTES)),
+                RangeStreams.Limits.of(budget.budgetBytes(), MAX_REQUEST_BYTES),
+                budget),
             _ -> {});
     Compactions compactions =
         new Compactions(

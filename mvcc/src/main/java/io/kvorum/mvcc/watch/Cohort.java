@@ -141,12 +141,14 @@ final class Cohort {
   /// Sends pending events while the stream accepts them. Returns whether none are left.
   boolean sendPending() {
     while (!pending.isEmpty()) {
-      if (!stream.isReady()) {
+      Pending first = pending.element();
+      boolean isWanted = first.delivery.watcher().cohort() == this;
+      if (isWanted && !stream.accepts(first.delivery)) {
         return false;
       }
-      Pending first = pending.remove();
+      pending.remove();
       pendingEvents -= first.delivery.events().size();
-      if (first.delivery.watcher().cohort() == this) {
+      if (isWanted) {
         stream.deliver(first.delivery, first.headerRevision);
       }
     }

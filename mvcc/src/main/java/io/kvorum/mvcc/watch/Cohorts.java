@@ -97,7 +97,7 @@ final class Cohorts {
   /// Sends events of the revision that was just matched. If the stream does not accept them, the
   /// live cohort is no longer synced.
   void deliverLive(Delivery delivery, RevisionBlock block) {
-    if (liveIsSynced && stream.isReady()) {
+    if (liveIsSynced && stream.accepts(delivery)) {
       stream.deliver(delivery, block.revision());
       return;
     }

@@ -33,6 +33,16 @@ final class Delivery {
     return events;
   }
 
+  /// How many bytes the events take in a response.
+  long eventBytes() {
+    boolean withPrevious = watcher.delivered().withPrevious();
+    long bytes = 0;
+    for (WatchEvent event : events) {
+      bytes += event.elementSize(withPrevious);
+    }
+    return bytes;
+  }
+
   long lastRevision() {
     return lastRevision;
   }

@@ -223,6 +223,11 @@ public final class WatchStream {
     return !reserved && sink.isReady();
   }
 
+  /// Whether the sink takes these events now. If so, they must be delivered next.
+  boolean accepts(Delivery delivery) {
+    return isReady() && sink.makeRoom(delivery.eventBytes());
+  }
+
   /// Reserves the sink for a delivery that is being opened.
   void reserve() {
     reserved = true;

@@ -30,7 +30,11 @@ class ManyWatchersTest {
 
   @BeforeEach
   void start() throws Exception {
-    server = ServerProcess.kvorum(directory);
+    server =
+        ServerProcess.kvorum(
+            directory,
+            "--kvorum-read-memory-bytes=" + (16 << 20),
+            "--kvorum-network-memory-bytes=" + (96 << 20));
     client = TestClient.of(server);
   }
 
@@ -78,15 +82,7 @@ class ManyWatchersTest {
 
   @Test
   void twoHundredStreams_onOneConnection_eachGetsAllEvents() throws Exception {
-    List<PausableWatch> streams = new ArrayList<>();
-    for (int i = 0; i < STREAMS; i++) {
-      PausableWatch stream = PausableWatch.open(client);
-      stream.watch(EVERYTHING, EVERYTHING);
-      streams.add(stream);
-    }
-    for (PausableWatch stream : streams) {
-      assertThat(stream.next().getCreated()).isTrue();
-    }
+    List<PausableWatch> streams = watchesOfEverything();
 
     long last = 0;
     for (int i = 0; i < 50; i++) {
@@ -95,6 +91,18 @@ class ManyWatchersTest {
 
     for (PausableWatch stream : streams) {
       assertThat(stream.revisionsUpTo(last)).isEqualTo(last - 1);
+      stream.end();
+    }
+  }
+
+  @Test
+  void eventForManyStreams_largerThanNetworkMemory_reachesAll() throws Exception {
+    List<PausableWatch> streams = watchesOfEverything();
+
+    long revision = client.put("large", ByteString.copyFrom(new byte[700_000]));
+
+    for (PausableWatch stream : streams) {
+      assertThat(stream.revisionsUpTo(revision)).isEqualTo(1);
       stream.end();
     }
   }
@@ -132,6 +140,19 @@ class ManyWatchersTest {
       stream.end();
     }
     fast.end();
+  }
+
+  private List<PausableWatch> watchesOfEverything() throws InterruptedException {
+    List<PausableWatch> streams = new ArrayList<>();
+    for (int i = 0; i < STREAMS; i++) {
+      PausableWatch stream = PausableWatch.open(client);
+      stream.watch(EVERYTHING, EVERYTHING);
+      streams.add(stream);
+    }
+    for (PausableWatch stream : streams) {
+      assertThat(stream.next().getCreated()).isTrue();
+    }
+    return streams;
   }
 
   private static ByteString key(int number) {

@@ -38,6 +38,10 @@ class NeverReadingClientsTest {
   private static final long BUDGETS_MIB = 256 + READ_BUDGET_MIB + 128;
   private static final long ITSELF_MIB = 150;
 
+  private static final String[] LITTLE_MEMORY = {
+    "--kvorum-read-memory-bytes=" + 16 * MIB, "--kvorum-network-memory-bytes=" + 64 * MIB
+  };
+
   @TempDir private Path directory;
 
   @Test
@@ -81,6 +85,32 @@ class NeverReadingClientsTest {
       assertThat(client.get("large/19").getKvs(0).getValue()).isEqualTo(last);
       assertThat(largeRange(client).getCount()).as("the memory is free again").isEqualTo(VALUES);
       assertThat(server.openFiles()).isLessThan(filesBefore + 20);
+    }
+  }
+
+  /// Together, the unread responses are larger than all network memory.
+  @Test
+  void watchesOfLargeValues_neverRead_makeRoomForOthers() throws Exception {
+    try (ServerProcess server = ServerProcess.kvorum(directory, LITTLE_MEMORY);
+        TestClient client = TestClient.of(server)) {
+      SplittableRandom random = new SplittableRandom(13);
+      List<RawHttp2> readers = new ArrayList<>();
+      for (int i = 0; i < READERS_OF_EACH_KIND; i++) {
+        readers.add(call(server, "etcdserverpb.Watch/Watch", watchEverything(), false));
+      }
+      PausableWatch reading = PausableWatch.open(client);
+      reading.watch(EVERYTHING, EVERYTHING);
+      assertThat(reading.next().getCreated()).isTrue();
+
+      long last = 0;
+      for (int i = 0; i < VALUES; i++) {
+        last = client.put("large", value(random));
+      }
+
+      assertThat(reading.revisionsUpTo(last)).isEqualTo(VALUES);
+      for (RawHttp2 reader : readers) {
+        reader.close();
+      }
     }
   }
 

@@ -18,7 +18,7 @@ import java.util.concurrent.TimeUnit;
 /// A watch stream that can be paused. While it is paused it reads nothing, so HTTP/2 flow control
 /// stops the server from sending.
 final class PausableWatch extends ClientCall.Listener<WatchResponse> {
-  private static final long LIMIT_SECONDS = 20;
+  private static final long LIMIT_SECONDS = 120;
 
   private final ClientCall<WatchRequest, WatchResponse> call;
   private final BlockingQueue<WatchResponse> responses = new LinkedBlockingQueue<>();

@@ -6,6 +6,8 @@ import io.grpc.ServerStreamTracer;
 import io.kvorum.server.transport.MessageBody;
 import java.util.Optional;
 import java.util.concurrent.TimeoutException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// Allows the server to reset a call whose client does not read the answer. Closing such a call
 /// with a status has no effect, because the status waits behind the queued answer.
@@ -14,6 +16,7 @@ import java.util.concurrent.TimeoutException;
 /// no way to end that context. This class therefore gives every KV and Watch call a context that
 /// can be cancelled. The context also holds the [MessageBody] of the call.
 public final class CallResets extends ServerStreamTracer.Factory {
+  private static final Logger log = LoggerFactory.getLogger(CallResets.class);
   private static final Context.Key<Context.CancellableContext> RESETTABLE =
       Context.key("kvorum-reset");
   private static final Context.Key<MessageBody> BODY = Context.key("kvorum-body");
@@ -47,6 +50,18 @@ public final class CallResets extends ServerStreamTracer.Factory {
   /// Returns the [MessageBody] of the call that the current thread is handling.
   public static Optional<MessageBody> bodyOfCurrentCall() {
     return Optional.ofNullable(BODY.get());
+  }
+
+  /// Returns an action that resets the call that the current thread is handling, on its event loop.
+  /// The client takes this for a broken connection, so it resumes its watches.
+  public static Runnable cutOffOfCurrentCall() {
+    Optional<MessageBody> body = bodyOfCurrentCall();
+    Optional<Context.CancellableContext> resettable = ofCurrentCall();
+    return () -> {
+      log.atWarn().log("reset a stream whose client reads large responses too slowly");
+      body.ifPresent(MessageBody::reset);
+      resettable.ifPresent(CallResets::reset);
+    };
   }
 
   /// Resets the stream of the call and discards everything that is queued for it.

@@ -6,6 +6,7 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.kvorum.invariant.Invariant;
 import io.kvorum.server.transport.MessageBody;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
@@ -113,5 +114,8 @@ public final class Reply<A> {
   /// not read it.
   public void reset() {
     resettable.ifPresent(CallResets::reset);
+    if (body.isPresent()) { // gRPC alone would keep the answer while the socket is full
+      var _ = body.get().after(Duration.ZERO, body.get()::reset);
+    }
   }
 }

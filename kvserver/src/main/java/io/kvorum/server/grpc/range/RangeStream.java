@@ -19,6 +19,7 @@ import io.kvorum.proto.etcd.ResponseHeader;
 import io.kvorum.server.command.ApiRanges;
 import io.kvorum.server.command.AuthRefusal;
 import io.kvorum.server.grpc.call.GrpcErrors;
+import io.kvorum.server.grpc.call.ResponseMemory;
 import io.kvorum.server.grpc.call.StreamReader;
 import java.util.List;
 import java.util.Optional;
@@ -33,9 +34,9 @@ import java.util.concurrent.Executor;
 ///                 └────────── client is ready ────────┘
 /// ```
 ///
-/// The stream reads one chunk at a time, and the next one only when the client is ready for it.
-/// Between two chunks it pins no state of the store, so a compaction can remove the revision that
-/// it reads. The stream then ends with the error `compacted`.
+/// The stream reads one chunk at a time, and the next one only when the client is ready for it and
+/// the budget has room. Between two chunks it pins no state of the store, so a compaction can
+/// remove the revision that it reads. The stream then ends with the error `compacted`.
 ///
 /// Owned by the event loop of the call. While `reading` is true, a thread `range-n` uses
 /// `position`, `sizes` and `reader`.
@@ -47,6 +48,7 @@ final class RangeStream {
   private final RangeStreams streams;
   private final ChunkSizes sizes;
   private final StreamReader reader;
+  private final ResponseMemory memory;
 
   private Optional<Position> position = Optional.empty();
   private boolean entered;
@@ -71,7 +73,9 @@ final class RangeStream {
     this.streams = streams;
     this.sizes = streams.newChunkSizes();
     this.reader = StreamReader.ofCurrentCall(streams.access());
-    call.setOnCancelHandler(this::end);
+    this.memory = new ResponseMemory(streams.budget(), loop, this::readNext, this::fail);
+    call.setOnCancelHandler(this::closed);
+    call.setOnCloseHandler(this::closed);
     call.setOnReadyHandler(this::readNext);
   }
 
@@ -97,6 +101,10 @@ final class RangeStream {
 
   private void readNext() {
     if (!entered || ended || reading || !call.isReady()) {
+      return;
+    }
+    memory.sent();
+    if (!memory.take(2 * sizes.maxChunkBytes())) { // the last value may be as large as the rest
       return;
     }
     reading = true;
@@ -175,6 +183,12 @@ final class RangeStream {
     } else {
       readNext();
     }
+  }
+
+  /// The last chunk has left, or will never leave.
+  private void closed() {
+    end();
+    memory.release();
   }
 
   private void end() {

@@ -5,6 +5,7 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.kvorum.proto.etcd.RangeRequest;
 import io.kvorum.proto.etcd.RangeStreamResponse;
 import io.kvorum.server.grpc.call.AccessControl;
+import io.kvorum.server.grpc.call.ReadBudget;
 import io.kvorum.server.grpc.call.ResponseHeaders;
 import io.kvorum.server.transport.EventLoops;
 import java.util.concurrent.Executor;
@@ -19,6 +20,7 @@ public final class RangeStreams {
   private final ResponseHeaders headers;
   private final EventLoops loops;
   private final Limits limits;
+  private final ReadBudget budget;
   private final AtomicInteger open = new AtomicInteger();
 
   /// The limits of range streams.
@@ -42,18 +44,24 @@ public final class RangeStreams {
       Executor threads,
       ResponseHeaders headers,
       EventLoops loops,
-      Limits limits) {
+      Limits limits,
+      ReadBudget budget) {
     this.access = access;
     this.threads = threads;
     this.headers = headers;
     this.loops = loops;
     this.limits = limits;
+    this.budget = budget;
   }
 
   /// Creates the stream of a new call. The caller must start the stream when the read may run.
   RangeStream open(RangeRequest request, ServerCallStreamObserver<RangeStreamResponse> call) {
     Executor loop = Context.currentContextExecutor(loops.current());
     return new RangeStream(request, call, loop, this);
+  }
+
+  ReadBudget budget() {
+    return budget;
   }
 
   AccessControl access() {

@@ -1,22 +1,16 @@
 package io.kvorum.server.grpc.watch;
 
-import io.grpc.Context;
 import io.kvorum.server.grpc.call.CallResets;
 import io.kvorum.server.transport.MessageBody;
 import java.time.Duration;
-import java.util.Optional;
 import java.util.concurrent.Future;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// Writes the events of large revisions to one watch call, as fast as the client takes them. If the
 /// client is too slow, the call is reset. Owned by the event loop of the call.
 final class PacedWrites {
-  private static final Logger log = LoggerFactory.getLogger(PacedWrites.class);
-
   private final MessageBody body;
-  private final Optional<Context.CancellableContext> resettable;
+  private final Runnable cutOff;
   private final Patience patience;
 
   // Set while something is being written.
@@ -35,19 +29,19 @@ final class PacedWrites {
   /// Writes to the call that the current thread is opening.
   PacedWrites(Patience patience) {
     this.body = CallResets.bodyOfCurrentCall().orElseThrow();
-    this.resettable = CallResets.ofCurrentCall();
+    this.cutOff = CallResets.cutOffOfCurrentCall();
     this.patience = patience;
   }
 
   /// Starts the time limit for a revision whose events have `bytes` in all.
   void begin(long bytes) {
     Duration longest = patience.pause().plusSeconds(bytes / patience.minBytesPerSecond());
-    deadline = body.after(longest, this::cutOff);
+    deadline = body.after(longest, cutOff);
   }
 
   /// Writes the next events and runs `taken` when the client has taken them.
   void write(byte[] some, Runnable taken) {
-    Future<?> limit = body.after(patience.pause(), this::cutOff);
+    Future<?> limit = body.after(patience.pause(), cutOff);
     nextTaken = limit;
     body.write(
         some,
@@ -66,12 +60,5 @@ final class PacedWrites {
     if (nextTaken != null) {
       nextTaken.cancel(false);
     }
-  }
-
-  /// Resets the call. The client then resumes its watches, as after a broken connection.
-  private void cutOff() {
-    log.atWarn().log("reset a watch call whose client reads a large revision too slowly");
-    body.reset();
-    resettable.ifPresent(CallResets::reset);
   }
 }

@@ -2,6 +2,7 @@ package io.kvorum.server.grpc.watch;
 
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
+import io.grpc.Status;
 import io.kvorum.mvcc.KeyRange;
 import io.kvorum.mvcc.watch.WatchCreate;
 import io.kvorum.mvcc.watch.WatchMessage;
@@ -10,6 +11,7 @@ import io.kvorum.mvcc.watch.WatchStream;
 import io.kvorum.proto.etcd.WatchRequest;
 import io.kvorum.server.command.AuthRefusal;
 import io.kvorum.server.grpc.call.GrpcErrors;
+import io.kvorum.server.grpc.call.ResponseMemory;
 import io.kvorum.server.grpc.call.StreamReader;
 import java.util.ArrayDeque;
 import java.util.Optional;
@@ -33,6 +35,7 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> implements Watch
   private final WatchStream stream;
   private final ProgressTimers.Ticking ticking;
   private final PacedWrites writes;
+  private final ResponseMemory memory;
   private final ArrayDeque<WatchMessage> heldBack = new ArrayDeque<>();
   private final Set<Long> ending = new TreeSet<>(); // watchers that have missed an event
   private @Nullable ManyEventsAnswer sending; // null unless a large revision is being sent
@@ -49,6 +52,7 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> implements Watch
     this.reader = reader;
     this.loop = loop;
     this.writes = new PacedWrites(service.patience);
+    this.memory = new ResponseMemory(service.budget, loop, this::onReady, this::fail);
     this.stream = service.hub.open(this, loop);
     this.ticking = service.timers.start(loop, stream::tick);
     call.sendHeaders(new Metadata());
@@ -101,6 +105,9 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> implements Watch
 
   @Override
   public void onReady() {
+    if (call.isReady()) {
+      memory.sent();
+    }
     if (!isReady()) {
       return;
     }
@@ -121,11 +128,17 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> implements Watch
     end();
   }
 
+  private void fail(Status status) {
+    call.close(status, new Metadata());
+    end();
+  }
+
   private void end() {
     if (!ended) {
       ended = true;
       service.ended(this);
       ticking.stop();
+      memory.release();
       if (sending != null) {
         sending.abandon();
       }
@@ -135,7 +148,12 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> implements Watch
 
   @Override
   public boolean isReady() {
-    return !ended && sending == null && call.isReady();
+    return !ended && sending == null && !memory.isWaiting() && call.isReady();
+  }
+
+  @Override
+  public boolean makeRoom(long eventBytes) {
+    return memory.take(eventBytes);
   }
 
   @Override
@@ -152,8 +170,7 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> implements Watch
         break;
       }
       if (frame.sizeBytes() > WatchFrame.MAX_BYTES) {
-        call.close(GrpcErrors.responseTooLarge(frame.sizeBytes()), new Metadata());
-        end();
+        fail(GrpcErrors.responseTooLarge(frame.sizeBytes()));
       } else {
         call.sendMessage(frame);
       }

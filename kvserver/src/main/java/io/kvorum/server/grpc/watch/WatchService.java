@@ -10,8 +10,9 @@ import io.kvorum.mvcc.watch.WatchHub;
 import io.kvorum.proto.etcd.WatchGrpc;
 import io.kvorum.proto.etcd.WatchRequest;
 import io.kvorum.server.auth.AuthState;
-import io.kvorum.server.config.RequestSizes;
+import io.kvorum.server.config.MemberConfig;
 import io.kvorum.server.grpc.call.AccessControl;
+import io.kvorum.server.grpc.call.ReadBudget;
 import io.kvorum.server.grpc.call.ResponseHeaders;
 import io.kvorum.server.grpc.call.StreamReader;
 import io.kvorum.server.transport.EventLoops;
@@ -19,6 +20,7 @@ import java.io.InputStream;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.LongSupplier;
 
 /// Serves etcd's Watch API (spec/api.md §3.3). The [WatchHub] serves each call on the event loop of
 /// its connection.
@@ -35,6 +37,7 @@ public final class WatchService implements BindableService {
   final WatchAnswers answers;
   final ProgressTimers timers;
   final PacedWrites.Patience patience;
+  final ReadBudget budget;
   final AccessControl access;
   private final EventLoops loops;
   private final Set<WatchCall> open = ConcurrentHashMap.newKeySet();
@@ -43,9 +46,13 @@ public final class WatchService implements BindableService {
   /// How responses are sent.
   ///
   /// @param fragmentBytes see [WatchAnswers]
-  public record Sending(int fragmentBytes, PacedWrites.Patience patience) {
-    public static Sending of(RequestSizes sizes) {
-      return new Sending(sizes.watchFragmentBytes(), PacedWrites.Patience.USUAL);
+  /// @param budget the memory for the large responses of all calls
+  public record Sending(int fragmentBytes, PacedWrites.Patience patience, ReadBudget budget) {
+    public static Sending of(MemberConfig.Requests requests, LongSupplier nanoClock) {
+      return new Sending(
+          requests.sizes().watchFragmentBytes(),
+          PacedWrites.Patience.USUAL,
+          new ReadBudget(ReadBudget.Limits.ofWatches(requests.watchMemoryBytes()), nanoClock));
     }
   }
 
@@ -61,6 +68,7 @@ public final class WatchService implements BindableService {
     this.loops = loops;
     this.timers = timers;
     this.patience = sending.patience();
+    this.budget = sending.budget();
     this.access = access;
   }
 
@@ -87,9 +95,10 @@ public final class WatchService implements BindableService {
     open.remove(call);
   }
 
-  /// Ends the watchers whose clients have lost the right to read their keys. Called a few times per
-  /// second, by one thread.
+  /// Ends the watchers whose clients have lost the right to read their keys, and the calls that
+  /// keep others waiting for memory. Called a few times per second, by one thread.
   public void tick() {
+    budget.tick();
     Optional<AuthState> now = Optional.of(access.state());
     if (!now.equals(judgedBy)) {
       judgedBy = now;

@@ -22,6 +22,7 @@ import io.kvorum.server.grpc.call.AccessControl;
 import io.kvorum.server.grpc.call.ClientServices;
 import io.kvorum.server.grpc.call.ConfirmedReads;
 import io.kvorum.server.grpc.call.FixedStanding;
+import io.kvorum.server.grpc.call.ReadBudget;
 import io.kvorum.server.grpc.call.ResponseHeaders;
 import io.kvorum.server.transport.ClientPort;
 import io.kvorum.server.transport.HttpAnswer;
@@ -81,7 +82,9 @@ final class WatchTestMember implements AutoCloseable {
             loops,
             new ProgressTimers(timer, () -> 0.5, progressInterval),
             new WatchService.Sending(
-                new RequestSizes(MAX_REQUEST_BYTES).watchFragmentBytes(), patience),
+                new RequestSizes(MAX_REQUEST_BYTES).watchFragmentBytes(),
+                patience,
+                new ReadBudget(ReadBudget.Limits.ofWatches(32 << 20), System::nanoTime)),
             new AccessControl(
                 store,
                 new SimpleTokens(PATIENCE, System::nanoTime),

@@ -1,10 +1,10 @@
-package io.kvorum.server.grpc.range;
+package io.kvorum.server.grpc.call;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.server.ManualClock;
-import io.kvorum.server.grpc.range.ReadBudget.Refusal;
-import io.kvorum.server.grpc.range.ReadBudget.Reservation;
+import io.kvorum.server.grpc.call.ReadBudget.Refusal;
+import io.kvorum.server.grpc.call.ReadBudget.Reservation;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

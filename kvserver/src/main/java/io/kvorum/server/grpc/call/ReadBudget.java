@@ -1,4 +1,4 @@
-package io.kvorum.server.grpc.range;
+package io.kvorum.server.grpc.call;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.kvorum.invariant.Invariant;
@@ -11,7 +11,8 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.LongSupplier;
 
-/// Limits the memory that the large answers to all clients hold at the same time.
+/// Limits the memory that the large answers to all clients hold at the same time. Ranges have one
+/// budget, and watches another.
 ///
 /// An answer reserves memory for its whole size before its first byte is made. It releases the
 /// memory when it has been sent or its call has ended. If there is not enough memory, the answer
@@ -58,6 +59,7 @@ public final class ReadBudget {
     private static final int MAX_WAITING = 256;
     private static final Duration MAX_WAIT = Duration.ofMinutes(5);
     private static final Duration HOLD_GRACE = Duration.ofSeconds(30);
+    private static final Duration WATCH_HOLD_GRACE = Duration.ofSeconds(5);
     private static final long MIN_BYTES_PER_SECOND = 1 << 20;
 
     public Limits {
@@ -70,6 +72,13 @@ public final class ReadBudget {
       return new Limits(budgetBytes, MAX_WAITING, MAX_WAIT, HOLD_GRACE, MIN_BYTES_PER_SECOND);
     }
 
+    /// Returns the limits for watches, which are never refused. Each call has at most one place in
+    /// the queue, and its events stay in the store meanwhile. Larger responses get no extra time.
+    public static Limits ofWatches(long budgetBytes) {
+      Duration forEver = Duration.ofNanos(Long.MAX_VALUE);
+      return new Limits(budgetBytes, Integer.MAX_VALUE, forEver, WATCH_HOLD_GRACE, Long.MAX_VALUE);
+    }
+
     long maxWaitNanos() {
       return maxWait.toNanos();
     }
@@ -80,7 +89,7 @@ public final class ReadBudget {
   }
 
   /// Why an answer got no memory.
-  enum Refusal {
+  public enum Refusal {
     /// It is larger than the whole budget.
     NEVER_FITS,
     /// Too many answers wait already.
@@ -91,18 +100,18 @@ public final class ReadBudget {
 
   /// The owner of a reservation. It is told whether the reservation is granted or refused, and
   /// later if it has held the memory for too long. The methods must not block.
-  interface Holder {
+  public interface Holder {
     void granted(Reservation reservation);
 
     void refused(Refusal refusal);
 
-    /// The memory has been held for too long. The holder must end its call now.
+    /// The memory has been held for too long. This is repeated until the holder releases it.
     void overdue();
   }
 
   /// Requests `bytes` of memory. The holder may be called before this method returns. It must
   /// release the reservation in any case, even if it is refused.
-  Reservation reserve(long bytes, Holder holder) {
+  public Reservation reserve(long bytes, Holder holder) {
     Invariant.check(bytes > 0, "a reservation of %d bytes", bytes);
     Reservation reservation = new Reservation(bytes, bytes, holder, nanoClock.getAsLong());
     if (bytes > limits.budgetBytes()) {
@@ -116,7 +125,7 @@ public final class ReadBudget {
   /// in slices. It reserves half of the budget, which is more than such an answer needs. But each
   /// of these answers occupies a thread while its client reads, and this way there are at most two
   /// of them.
-  Reservation reserveForSlices(long bytes, Holder holder) {
+  public Reservation reserveForSlices(long bytes, Holder holder) {
     return queued(new Reservation(limits.budgetBytes() / 2, bytes, holder, nanoClock.getAsLong()));
   }
 
@@ -201,7 +210,7 @@ public final class ReadBudget {
   }
 
   /// The memory that one answer has reserved or waits for.
-  final class Reservation {
+  public final class Reservation {
     private final long bytes;
     private final long answerBytes;
     private final Holder holder;
@@ -218,7 +227,7 @@ public final class ReadBudget {
     }
 
     /// Releases the memory, or leaves the queue. Further calls do nothing.
-    void release() {
+    public void release() {
       List<Reservation> granted;
       synchronized (lock) {
         if (held.remove(this)) {

@@ -1,0 +1,114 @@
+package io.kvorum.server.grpc.call;
+
+import io.grpc.Status;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/// The network memory for the large responses of one stream (decision 35). gRPC copies a response
+/// into that memory, where it stays until the client has read it. Streams share a budget, so that
+/// they cannot take the memory that other requests need.
+///
+/// ```
+/// nothing ──take──▶ waiting ──▶ granted ──take──▶ in use ──sent──▶ nothing
+/// ```
+///
+/// Owned by the event loop of the call.
+public final class ResponseMemory {
+  /// gRPC lets this much wait on each call, and reports when less than that is left. Smaller
+  /// responses therefore take no part in the budget.
+  private static final long LARGE_BYTES = 32 << 10;
+
+  private final ReadBudget budget;
+  private final Executor loop;
+  private final Runnable goOn;
+  private final Consumer<Status> fail;
+  private final Runnable cutOff = CallResets.cutOffOfCurrentCall();
+  private @Nullable Claim claim; // null while the call neither has memory nor waits for it
+
+  /// Creates the memory of the call that the current thread is opening.
+  ///
+  /// @param goOn lets the call check whether its responses have left, and whether it can send more
+  /// @param fail ends the call if the budget refuses it
+  public ResponseMemory(ReadBudget budget, Executor loop, Runnable goOn, Consumer<Status> fail) {
+    this.budget = budget;
+    this.loop = loop;
+    this.goOn = goOn;
+    this.fail = fail;
+  }
+
+  /// Takes the memory for a response that is sent next. Returns false if the call has to wait.
+  public boolean take(long responseBytes) {
+    if (responseBytes < LARGE_BYTES) {
+      return true;
+    }
+    long bytes = Math.min(responseBytes, budget.budgetBytes());
+    if (claim == null || claim.isInUse || claim.bytes < bytes) {
+      release();
+      claim = new Claim(bytes);
+    }
+    claim.isInUse = claim.isGranted;
+    if (claim.isInUse) {
+      loop.execute(goOn); // gRPC reports nothing if the response does not have to wait
+    }
+    return claim.isInUse;
+  }
+
+  public boolean isWaiting() {
+    return claim != null && !claim.isGranted;
+  }
+
+  /// The network has taken all responses so far.
+  public void sent() {
+    if (claim != null && claim.isInUse) {
+      release();
+    }
+  }
+
+  /// Returns the memory to the budget, or stops waiting for it.
+  public void release() {
+    if (claim != null) {
+      claim.reservation.release();
+      claim = null;
+    }
+  }
+
+  /// The reservation for one response. The budget calls it on any thread.
+  private final class Claim implements ReadBudget.Holder {
+    private final long bytes;
+    private final ReadBudget.Reservation reservation;
+    private volatile boolean isGranted;
+    private boolean isInUse;
+
+    Claim(long bytes) {
+      this.bytes = bytes;
+      this.reservation = budget.reserve(bytes, this);
+    }
+
+    @Override
+    public void granted(ReadBudget.Reservation granted) {
+      isGranted = true;
+      loop.execute(goOn);
+    }
+
+    @Override
+    public void refused(ReadBudget.Refusal refusal) {
+      loop.execute(() -> fail.accept(GrpcErrors.TOO_MANY_REQUESTS));
+    }
+
+    @Override
+    public void overdue() {
+      loop.execute(this::makeRoom);
+    }
+
+    private void makeRoom() {
+      if (equals(claim) && budget.waitingCount() > 0) {
+        if (isInUse) {
+          cutOff.run(); // the call releases the memory when it has ended
+        } else {
+          release(); // for example, the watcher was cancelled while it waited
+        }
+      }
+    }
+  }
+}
