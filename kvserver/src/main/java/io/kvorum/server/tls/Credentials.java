@@ -1,5 +1,7 @@
 package io.kvorum.server.tls;
 
+import io.netty.util.ReferenceCountUtil;
+import java.lang.ref.Cleaner;
 import com.google.protobuf.ByteString;
 import io.kvorum.client.tls.Pem;
 import io.kvorum.server.config.MemberConfig.TlsConfig;
@@ -53,6 +55,11 @@ final class Credentials {
   /// The suites of TLS 1.3. The settings list only those of TLS 1.2.
   private static final List<String> TLS_1_3_SUITES =
       List.of("TLS_AES_128_GCM_SHA256", "TLS_AES_256_GCM_SHA384", "TLS_CHACHA20_POLY1305_SHA256");
+
+  /// Releases the native contexts of credentials that nobody uses any more. Each connection holds a
+  /// reference of its own. Netty's other way, a finalizer per connection, makes the pauses of the
+  /// garbage collector longer.
+  private static final Cleaner CONTEXTS = Cleaner.create();
 
   private final Map<Path, ByteString> files;
   private final TlsConfig config;
@@ -196,7 +203,7 @@ final class Credentials {
   private SslContext build(SslContextBuilder builder) throws IOException {
     TlsConfig.Protocols protocols = config.protocols();
     builder
-        .sslProvider(OpenSsl.isAvailable() && !isOnP521() ? SslProvider.OPENSSL : SslProvider.JDK)
+        .sslProvider(OpenSsl.isAvailable() && !isOnP521() ? SslProvider.OPENSSL_REFCNT : SslProvider.JDK)
         .keyStoreType(KEY_STORE)
         .trustManager(rule)
         .protocols(protocols.versions());
@@ -205,7 +212,9 @@ final class Credentials {
       suites.addAll(protocols.cipherSuites());
       builder.ciphers(suites);
     }
-    return builder.build();
+    SslContext context = builder.build();
+    var _ = CONTEXTS.register(this, () -> ReferenceCountUtil.release(context));
+    return context;
   }
 
   /// Whether this member presents a key on the curve P-521, as etcd's `--auto-tls` makes them.
