@@ -55,7 +55,7 @@ class StoreCheckpointTest {
     try (StoreCheckpoint checkpoint = StoreCheckpoint.open(place, directory)) {
       assertThat(checkpoint.facts().head()).isEqualTo(model.head());
       assertThat(checkpoint.facts().compacted()).isEqualTo(model.compacted());
-      checkpoint.versions(directory.resolve("spool"), versions::add);
+      checkpoint.versions(versions::add);
       checkpoint.leases(leases::add);
     }
 
@@ -107,7 +107,7 @@ class StoreCheckpointTest {
     List<String> versions = new ArrayList<>();
     try (StoreCheckpoint checkpoint =
         StoreCheckpoint.open(directory.resolve("checkpoint"), directory)) {
-      checkpoint.versions(directory.resolve("spool"), version -> versions.add(text(version)));
+      checkpoint.versions(version -> versions.add(text(version)));
     }
 
     assertThat(versions)

@@ -20,7 +20,6 @@ import io.kvorum.server.cluster.MemberListJson;
 import io.kvorum.server.command.PairEncoding;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
@@ -60,13 +59,11 @@ final class BackupContent {
     return cluster.version().map(ClusterVersion::getClusterVersion).orElse("");
   }
 
-  /// Writes all buckets.
-  ///
-  /// @param spool a file that exists only meanwhile
-  void write(Path spool) throws IOException {
+  /// Writes all buckets. The same checkpoint always leads to the same bytes.
+  BoltWriter.Head write() throws IOException {
     for (Bucket bucket : Bucket.values()) {
       switch (bucket) {
-        case KEY -> checkpoint.versions(spool, this::putVersion);
+        case KEY -> checkpoint.versions(this::putVersion);
         case LEASE -> checkpoint.leases(this::putLease);
         case ALARM, AUTH, AUTH_ROLES, AUTH_USERS, CLUSTER, MEMBERS, MEMBERS_REMOVED, META -> {
           for (Map.Entry<ByteString, ByteString> row : rows(bucket).entrySet()) {
@@ -76,7 +73,7 @@ final class BackupContent {
       }
       file.end(bucket);
     }
-    file.end();
+    return file.end();
   }
 
   private void putVersion(Version version) throws IOException {

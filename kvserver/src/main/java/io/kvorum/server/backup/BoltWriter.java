@@ -2,13 +2,9 @@ package io.kvorum.server.backup;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
-import io.kvorum.mvcc.checkpoint.LargeFile;
-import java.io.BufferedOutputStream;
-import java.io.FilterOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -17,29 +13,21 @@ import java.util.List;
 /// Each tree is written from its leaves up, with one page per level in memory: a page that is full
 /// goes to the file, and its first key to the level above. The last page of a tree is its root. The
 /// two meta pages are at the beginning of the file, but have the root and the number of pages, so
-/// they are written last. Used by one thread.
+/// they are only known at the end. Used by one thread.
 final class BoltWriter {
   private static final int META_PAGES = 2;
-  private static final int BUFFER_BYTES = 256 << 10;
 
-  private final FileChannel file;
   private final OutputStream out;
   private final PageDraft buckets = new PageDraft(BoltFormat.LEAF);
   private final List<PageDraft> levels = new ArrayList<>(); // of the current bucket, leaves first
   private long pages = META_PAGES;
 
-  /// Is asked before each few hundred KiB are written.
-  interface Permission {
-    /// Throws an exception if the file should be given up.
-    void check() throws IOException;
-  }
+  /// The beginning of a file, and the size of the whole file.
+  record Head(ByteString metaPages, long fileBytes) {}
 
-  /// @param file an empty file
-  BoltWriter(FileChannel file, Permission permission) throws IOException {
-    this.file = file.position((long) META_PAGES * BoltFormat.PAGE_BYTES);
-    this.out =
-        new BufferedOutputStream(
-            new CheckedOutput(LargeFile.output(file), permission), BUFFER_BYTES);
+  /// @param out gets everything that follows the meta pages, in small pieces
+  BoltWriter(OutputStream out) {
+    this.out = out;
   }
 
   /// Adds a row to the current bucket. Keys must ascend.
@@ -89,19 +77,16 @@ final class BoltWriter {
     return id;
   }
 
-  /// Ends the file. All buckets must have ended.
-  void end() throws IOException {
+  /// Ends the file, and returns what has to stand before the written pages. All buckets must have
+  /// ended.
+  Head end() throws IOException {
     long root = write(buckets);
     out.flush();
     ByteBuffer metas = PageDraft.littleEndian(META_PAGES * BoltFormat.PAGE_BYTES);
     for (int page = 0; page < META_PAGES; page++) {
       putMeta(metas.position(page * BoltFormat.PAGE_BYTES), page, root);
     }
-    var _ = metas.clear();
-    file.position(0);
-    while (metas.hasRemaining()) {
-      int _ = file.write(metas);
-    }
+    return new Head(ByteString.copyFrom(metas.clear()), pages * BoltFormat.PAGE_BYTES);
   }
 
   @SuppressWarnings("ByteBufferBackingArray") // `target` has an array from its beginning
@@ -119,20 +104,5 @@ final class BoltWriter {
         .putLong(pages)
         .putLong(page); // the transaction: the second page counts
     target.putLong(BoltFormat.fnv1a(target.array(), start, BoltFormat.CHECKED_META_BYTES));
-  }
-
-  private static final class CheckedOutput extends FilterOutputStream {
-    private final Permission permission;
-
-    CheckedOutput(OutputStream out, Permission permission) {
-      super(out);
-      this.permission = permission;
-    }
-
-    @Override
-    public void write(byte[] bytes, int from, int length) throws IOException {
-      permission.check();
-      out.write(bytes, from, length);
-    }
   }
 }

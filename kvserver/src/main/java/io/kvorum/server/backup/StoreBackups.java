@@ -1,5 +1,6 @@
 package io.kvorum.server.backup;
 
+import com.google.protobuf.ByteString;
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.mvcc.checkpoint.LargeFile;
 import io.kvorum.mvcc.checkpoint.StoreCheckpoint;
@@ -7,8 +8,10 @@ import io.kvorum.mvcc.rocks.StorageFailure;
 import io.kvorum.mvcc.rocks.StoreUnusable;
 import io.kvorum.raft.log.DirectoryFiles;
 import io.kvorum.raft.snapshot.SnapshotFolder;
+import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.InterruptedIOException;
+import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.FileStore;
@@ -16,13 +19,17 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.Semaphore;
-import java.util.function.BooleanSupplier;
 
-/// Writes backups of a store that is in use (decision 32). One is written at a time, which bounds
-/// the memory; further ones wait. Safe for any thread that may block.
+/// Writes backups of a store that is in use (decision 36). Safe for any thread that may block.
+///
+/// Each backup is made twice. The first pass only finds out how the file begins and how large it
+/// is, and the second one passes its bytes on. One first pass runs at a time, because it may have
+/// to sort.
 ///
 /// A backup is made from a checkpoint, so the store goes on serving and compacting meanwhile. What
 /// the end of the process leaves behind is deleted when the member starts again.
@@ -31,7 +38,7 @@ public final class StoreBackups implements BackupSource {
   /// cannot grow ends.
   private static final long RESERVED_BYTES = 256L << 20;
 
-  private static final int DIGEST_PIECE_BYTES = 256 << 10;
+  private static final int PIECE_BYTES = 256 << 10;
 
   private final MvccStore store;
   private final Path temporary;
@@ -43,45 +50,35 @@ public final class StoreBackups implements BackupSource {
     this.temporary = temporary;
   }
 
-  /// Makes a backup in a file that has no name, so that nothing of it stays when it is closed or
-  /// the process ends.
-  ///
-  /// @param isWanted is asked from time to time; the backup is given up when it is not
-  public SpooledBackup spool(BooleanSupplier isWanted) throws IOException {
-    Path name = Files.createTempFile(temporary, "backup-", "");
-    FileChannel file =
-        FileChannel.open(
-            name,
-            StandardOpenOption.READ,
-            StandardOpenOption.WRITE,
-            StandardOpenOption.DELETE_ON_CLOSE);
-    try {
-      return write(file, temporary, isWanted);
-    } catch (Throwable failure) {
-      LargeFile.closeDeleted(file);
-      throw failure;
-    }
+  /// Receives a backup. An exception from any method ends the backup.
+  public interface Target {
+    /// Is called from time to time, also before [#begin], so that the target can give up.
+    void check() throws IOException;
+
+    /// Is called before the first piece.
+    ///
+    /// @param sizeBytes the size of all pieces together
+    /// @param version of the storage format, such as `3.7.0`; empty until the cluster has one
+    default void begin(long sizeBytes, String version) {}
+
+    /// Takes the next few hundred KiB, or a page with large values. It may block.
+    void take(ByteString piece) throws IOException;
   }
 
   @Override
   public void writeTo(Path file) throws IOException {
     Path directory = Objects.requireNonNull(file.toAbsolutePath().getParent());
+    requireRoom(directory);
     try (FileChannel channel =
         FileChannel.open(
             file,
-            Set.of(
-                StandardOpenOption.CREATE_NEW, StandardOpenOption.READ, StandardOpenOption.WRITE),
+            Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE),
             PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")))) {
       try {
-        SpooledBackup backup = write(channel, directory, () -> true);
-        while (backup.restBytes() > 0) {
-          var _ = backup.read(DIGEST_PIECE_BYTES);
-        }
-        ByteBuffer digest = backup.digest().asReadOnlyByteBuffer();
-        channel.position(channel.size());
-        while (digest.hasRemaining()) {
-          int _ = channel.write(digest);
-        }
+        OutputStream out = LargeFile.output(channel);
+        ByteString digest = sendTo(new FileTarget(out, Files.getFileStore(directory)));
+        digest.writeTo(out);
+        out.flush();
         channel.force(true);
         DirectoryFiles.at(directory).forceDirectory();
       } catch (Throwable failure) {
@@ -91,10 +88,37 @@ public final class StoreBackups implements BackupSource {
     }
   }
 
-  private SpooledBackup write(FileChannel file, Path directory, BooleanSupplier isWanted)
-      throws IOException {
-    FileStore disk = Files.getFileStore(directory);
-    BoltWriter.Permission permission = () -> checkPermission(disk, isWanted);
+  private record FileTarget(OutputStream out, FileStore disk) implements Target {
+    @Override
+    public void check() throws IOException {
+      requireReserve(disk);
+    }
+
+    @Override
+    public void take(ByteString piece) throws IOException {
+      piece.writeTo(out);
+    }
+  }
+
+  /// Gives a backup of the newest applied state to `target`, and returns its SHA-256.
+  public ByteString sendTo(Target target) throws IOException {
+    target.check();
+    requireRoom(temporary);
+    Path place = Files.createTempDirectory(temporary, "backup-");
+    try {
+      Path directory = place.resolve("checkpoint");
+      store.checkpoint(directory);
+      try (StoreCheckpoint checkpoint = StoreCheckpoint.open(directory, place)) {
+        return send(checkpoint, measure(checkpoint, target), target);
+      }
+    } catch (StorageFailure | StoreUnusable e) {
+      throw new IOException(e.getMessage(), e);
+    } finally {
+      SnapshotFolder.deleteTree(place);
+    }
+  }
+
+  private BoltWriter.Head measure(StoreCheckpoint checkpoint, Target target) throws IOException {
     try {
       turn.acquire();
     } catch (InterruptedException e) {
@@ -102,29 +126,62 @@ public final class StoreBackups implements BackupSource {
       throw new InterruptedIOException("interrupted while waiting for another backup");
     }
     try {
-      permission.check();
-      requireRoom(temporary);
-      requireRoom(directory);
-      return write(file, new BoltWriter(file, permission));
-    } catch (StorageFailure | StoreUnusable e) {
-      throw new IOException(e.getMessage(), e);
+      target.check();
+      requireRoom(temporary); // the backup before this one may have taken it
+      return new BackupContent(checkpoint, new BoltWriter(pieces(target, _ -> {}))).write();
     } finally {
       turn.release();
     }
   }
 
-  private SpooledBackup write(FileChannel file, BoltWriter writer) throws IOException {
-    Path place = Files.createTempDirectory(temporary, "backup-");
+  private ByteString send(StoreCheckpoint checkpoint, BoltWriter.Head head, Target target)
+      throws IOException {
+    MessageDigest sha256 = sha256();
+    OutputStream out =
+        pieces(
+            target,
+            piece -> {
+              sha256.update(piece.duplicate());
+              target.take(ByteString.copyFrom(piece));
+            });
+    BackupContent content = new BackupContent(checkpoint, new BoltWriter(out));
+    target.begin(head.fileBytes(), content.version());
+    head.metaPages().writeTo(out);
+    if (!content.write().equals(head)) {
+      throw new IOException("the checkpoint has changed while the backup was made");
+    }
+    return ByteString.copyFrom(sha256.digest());
+  }
+
+  /// Returns a stream that collects pieces, and checks before each whether the backup may go on.
+  private OutputStream pieces(Target target, StoreCheckpoint.Receiver<ByteBuffer> receiver)
+      throws IOException {
+    FileStore disk = Files.getFileStore(temporary);
+    OutputStream checked =
+        new OutputStream() {
+          @Override
+          public void write(int single) throws IOException {
+            write(new byte[] {(byte) single}, 0, 1);
+          }
+
+          @Override
+          public void write(byte[] bytes, int from, int length) throws IOException {
+            if (Thread.currentThread().isInterrupted()) {
+              throw new InterruptedIOException("interrupted while making a backup");
+            }
+            requireReserve(disk); // the checkpoint keeps files that the store has deleted
+            target.check();
+            receiver.take(ByteBuffer.wrap(bytes, from, length));
+          }
+        };
+    return new BufferedOutputStream(checked, PIECE_BYTES);
+  }
+
+  private static MessageDigest sha256() {
     try {
-      Path directory = place.resolve("checkpoint");
-      store.checkpoint(directory);
-      try (StoreCheckpoint checkpoint = StoreCheckpoint.open(directory, place)) {
-        BackupContent content = new BackupContent(checkpoint, writer);
-        content.write(place.resolve("versions"));
-        return new SpooledBackup(file, content.version());
-      }
-    } finally {
-      SnapshotFolder.deleteTree(place);
+      return MessageDigest.getInstance("SHA-256");
+    } catch (NoSuchAlgorithmException e) {
+      throw new IllegalStateException("every Java platform has SHA-256", e);
     }
   }
 
@@ -138,10 +195,7 @@ public final class StoreBackups implements BackupSource {
     }
   }
 
-  private static void checkPermission(FileStore disk, BooleanSupplier isWanted) throws IOException {
-    if (!isWanted.getAsBoolean()) {
-      throw new InterruptedIOException("nobody waits for the backup any more");
-    }
+  private static void requireReserve(FileStore disk) throws IOException {
     if (disk.getUsableSpace() < RESERVED_BYTES) {
       throw new IOException("the disk has become too full for a backup");
     }

@@ -4,36 +4,34 @@ import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.kvorum.proto.etcd.SnapshotResponse;
-import io.kvorum.server.backup.SpooledBackup;
+import io.kvorum.server.backup.StoreBackups;
 import io.kvorum.server.grpc.call.GrpcErrors;
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
+import java.util.Queue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.Semaphore;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /// One backup on its way to a client (etcd API: Maintenance.Snapshot, spec/snapshot-file.md §1).
 ///
-/// ```
-/// writing the file ──▶ reading a piece ──▶ sending it while the next one is read ──▶ done
-/// thread backups-n     thread backups-n    event loop, when the client is ready
-/// ```
-///
-/// While the client does not read, this holds one piece in memory and no thread. Owned by the event
-/// loop of the call.
+/// A thread `backups-n` makes the backup piece by piece, and the event loop sends each piece when
+/// the client is ready. The thread waits while the client does not read. Owned by the event loop of
+/// the call, except for [Pieces].
 final class SnapshotDownload {
   private static final Logger log = LoggerFactory.getLogger(SnapshotDownload.class);
 
   /// As in etcd.
   private static final int BLOB_BYTES = 32 << 10;
 
-  /// Large enough to keep the network busy while the next piece is read, and small enough not to
-  /// delay other calls on the event loop.
-  private static final int PIECE_BYTES = 8 * BLOB_BYTES;
+  /// How many pieces may wait to be sent.
+  private static final int MAX_PIECES = 4;
 
   private static final long PATIENCE_NANOS = Duration.ofMinutes(1).toNanos();
 
@@ -41,10 +39,10 @@ final class SnapshotDownload {
   private final Executor loop;
   private final SnapshotDownloads downloads;
   private final long startNanos;
-  private Optional<SpooledBackup> backup = Optional.empty();
-  private Optional<Piece> next = Optional.empty();
-  private long movedNanos; // since there is a backup
-  private boolean ended;
+  private final Queue<Piece> waiting = new ArrayDeque<>();
+  private final Semaphore room = new Semaphore(MAX_PIECES);
+  private long movedNanos; // since when the first piece waits
+  private volatile boolean ended;
 
   /// Some messages. The last piece contains the digest.
   private record Piece(List<SnapshotResponse> messages, boolean isLast) {}
@@ -60,77 +58,31 @@ final class SnapshotDownload {
   }
 
   void start() {
-    inBackground(
-        () -> {
-          SpooledBackup written = downloads.backups().spool(() -> !call.isCancelled());
-          loop.execute(() -> written(written));
-        });
-  }
-
-  private void written(SpooledBackup written) {
-    backup = Optional.of(written);
-    movedNanos = downloads.nowNanos();
-    if (ended) {
-      written.close();
-      return;
+    try {
+      downloads.threads().execute(new Pieces()::make);
+    } catch (RejectedExecutionException _) {
+      fail(GrpcErrors.STOPPED);
     }
-    log.atInfo()
-        .addKeyValue("total-bytes", written.restBytes())
-        .addKeyValue("storage-version", written.version())
-        .log("sending database snapshot to client");
-    readNext(written);
   }
 
-  private void readNext(SpooledBackup from) {
-    inBackground(
-        () -> {
-          Piece piece = read(from);
-          loop.execute(
-              () -> {
-                next = Optional.of(piece);
-                send();
-              });
-        });
-  }
-
-  private static Piece read(SpooledBackup from) throws IOException {
-    ByteString bytes = from.read(PIECE_BYTES);
-    List<SnapshotResponse> messages = new ArrayList<>();
-    for (int start = 0; start < bytes.size(); start += BLOB_BYTES) {
-      int end = Math.min(bytes.size(), start + BLOB_BYTES);
-      messages.add(
-          message(from, from.restBytes() + bytes.size() - end, bytes.substring(start, end)));
+  private void add(Piece piece) {
+    if (waiting.isEmpty()) {
+      movedNanos = downloads.nowNanos();
     }
-    boolean isLast = from.restBytes() == 0;
-    if (isLast) {
-      messages.add(message(from, 0, from.digest()));
-    }
-    return new Piece(messages, isLast);
+    waiting.add(piece);
+    send();
   }
 
-  private static SnapshotResponse message(SpooledBackup from, long remaining, ByteString blob) {
-    return SnapshotResponse.newBuilder()
-        .setRemainingBytes(remaining)
-        .setBlob(blob)
-        .setVersion(from.version())
-        .build();
-  }
-
-  /// Sends the next piece, if it was read and the client is ready.
   private void send() {
-    if (ended || next.isEmpty() || !call.isReady()) {
-      return;
-    }
-    Piece piece = next.get();
-    next = Optional.empty();
-    movedNanos = downloads.nowNanos();
-    if (!piece.isLast()) {
-      readNext(backup.orElseThrow());
-    }
-    piece.messages().forEach(call::onNext);
-    if (piece.isLast()) {
-      end();
-      call.onCompleted();
+    while (!ended && !waiting.isEmpty() && call.isReady()) {
+      Piece piece = waiting.remove();
+      room.release();
+      movedNanos = downloads.nowNanos();
+      piece.messages().forEach(call::onNext);
+      if (piece.isLast()) {
+        end();
+        call.onCompleted();
+      }
     }
   }
 
@@ -138,7 +90,7 @@ final class SnapshotDownload {
   void endIfStuck() {
     loop.execute(
         () -> {
-          if (backup.isPresent() && downloads.nowNanos() - movedNanos > PATIENCE_NANOS) {
+          if (!waiting.isEmpty() && downloads.nowNanos() - movedNanos > PATIENCE_NANOS) {
             fail(GrpcErrors.SNAPSHOT_NOT_READ);
           }
         });
@@ -157,31 +109,57 @@ final class SnapshotDownload {
   private void end() {
     if (!ended) {
       ended = true;
-      next = Optional.empty();
-      backup.ifPresent(SpooledBackup::close);
+      waiting.clear();
+      room.release(); // the thread may wait for it
       downloads.ended(this, downloads.nowNanos() - startNanos);
     }
   }
 
-  /// Work with files.
-  private interface FileWork {
-    void run() throws IOException;
-  }
+  /// Turns the backup into messages. Owned by a thread `backups-n`.
+  private final class Pieces implements StoreBackups.Target {
+    private final SnapshotResponse.Builder message = SnapshotResponse.newBuilder();
 
-  private void inBackground(FileWork work) {
-    try {
-      downloads
-          .threads()
-          .execute(
-              () -> {
-                try {
-                  work.run();
-                } catch (IOException e) {
-                  loop.execute(() -> fail(GrpcErrors.noSnapshot(e)));
-                }
-              });
-    } catch (RejectedExecutionException _) {
-      fail(GrpcErrors.STOPPED);
+    void make() {
+      try {
+        ByteString digest = downloads.backups().sendTo(this);
+        Piece last = new Piece(List.of(message.setBlob(digest).build()), true);
+        loop.execute(() -> add(last));
+      } catch (IOException e) {
+        loop.execute(() -> fail(GrpcErrors.noSnapshot(e)));
+      }
+    }
+
+    @Override
+    public void check() throws IOException {
+      if (ended) {
+        throw new IOException("nobody waits for the backup any more");
+      }
+    }
+
+    @Override
+    public void begin(long sizeBytes, String version) {
+      message.setRemainingBytes(sizeBytes).setVersion(version);
+      log.atInfo()
+          .addKeyValue("total-bytes", sizeBytes)
+          .addKeyValue("storage-version", version)
+          .log("sending database snapshot to client");
+    }
+
+    @Override
+    public void take(ByteString bytes) throws IOException {
+      List<SnapshotResponse> messages = new ArrayList<>();
+      for (int start = 0; start < bytes.size(); start += BLOB_BYTES) {
+        ByteString blob = bytes.substring(start, Math.min(bytes.size(), start + BLOB_BYTES));
+        long rest = message.getRemainingBytes() - blob.size();
+        messages.add(message.setRemainingBytes(rest).setBlob(blob).build());
+      }
+      try {
+        room.acquire();
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+        throw new InterruptedIOException("interrupted while waiting for the client");
+      }
+      loop.execute(() -> add(new Piece(messages, false)));
     }
   }
 }

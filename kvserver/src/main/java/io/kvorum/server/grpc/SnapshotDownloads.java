@@ -13,8 +13,8 @@ import java.util.concurrent.Semaphore;
 import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 
-/// Sends backups of the store to clients. Each download takes disk space, and the client decides
-/// how long, so only a few run at the same time. Safe for any thread.
+/// Sends backups of the store to clients. Each download holds a thread and a checkpoint, and the
+/// client decides how long, so only a few run at the same time. Safe for any thread.
 public final class SnapshotDownloads {
   private static final int MAX_OPEN = 2;
 
@@ -26,7 +26,7 @@ public final class SnapshotDownloads {
   private final Semaphore places = new Semaphore(MAX_OPEN);
   private final Set<SnapshotDownload> open = ConcurrentHashMap.newKeySet();
 
-  /// @param threads write and read files
+  /// @param threads make the backups, one thread for each download
   /// @param took receives the nanoseconds that each download has taken
   public SnapshotDownloads(
       StoreBackups backups,

@@ -1,7 +1,5 @@
 package io.kvorum.server.tls;
 
-import io.netty.util.ReferenceCountUtil;
-import java.lang.ref.Cleaner;
 import com.google.protobuf.ByteString;
 import io.kvorum.client.tls.Pem;
 import io.kvorum.server.config.MemberConfig.TlsConfig;
@@ -13,7 +11,9 @@ import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
 import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
+import io.netty.util.ReferenceCountUtil;
 import java.io.IOException;
+import java.lang.ref.Cleaner;
 import java.math.BigInteger;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -203,7 +203,8 @@ final class Credentials {
   private SslContext build(SslContextBuilder builder) throws IOException {
     TlsConfig.Protocols protocols = config.protocols();
     builder
-        .sslProvider(OpenSsl.isAvailable() && !isOnP521() ? SslProvider.OPENSSL_REFCNT : SslProvider.JDK)
+        .sslProvider(
+            OpenSsl.isAvailable() && !isOnP521() ? SslProvider.OPENSSL_REFCNT : SslProvider.JDK)
         .keyStoreType(KEY_STORE)
         .trustManager(rule)
         .protocols(protocols.versions());

@@ -1,27 +1,20 @@
 package io.kvorum.server.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.kvorum.server.backup.ReadBack.Row;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 class BoltWriterTest {
-  @TempDir private Path directory;
 
   /// Rows with ascending keys, and values of up to `maxBytes`.
   private static List<Row> rows(int count, int maxBytes, long seed) {
@@ -37,19 +30,18 @@ class BoltWriterTest {
   }
 
   private Map<String, List<Row>> writtenAndRead(Map<Bucket, List<Row>> content) throws IOException {
-    Path path = directory.resolve("file");
-    try (FileChannel file =
-        FileChannel.open(path, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
-      BoltWriter writer = new BoltWriter(file, () -> {});
-      for (Bucket bucket : Bucket.values()) {
-        for (Row row : content.getOrDefault(bucket, List.of())) {
-          writer.put(row.key(), row.value());
-        }
-        writer.end(bucket);
+    ByteString.Output pages = ByteString.newOutput();
+    BoltWriter writer = new BoltWriter(pages);
+    for (Bucket bucket : Bucket.values()) {
+      for (Row row : content.getOrDefault(bucket, List.of())) {
+        writer.put(row.key(), row.value());
       }
-      writer.end();
+      writer.end(bucket);
     }
-    return ReadBack.of(Files.readAllBytes(path));
+    BoltWriter.Head head = writer.end();
+    ByteString file = head.metaPages().concat(pages.toByteString());
+    assertThat(head.fileBytes()).isEqualTo(file.size());
+    return ReadBack.of(file.toByteArray());
   }
 
   @Test
@@ -78,28 +70,6 @@ class BoltWriterTest {
     for (Bucket bucket : Bucket.values()) {
       String name = new String(bucket.key(), StandardCharsets.US_ASCII);
       assertThat(read.get(name)).as(name).isEqualTo(content.getOrDefault(bucket, List.of()));
-    }
-  }
-
-  @Test
-  void permissionWithdrawn_duringTheWriting_endsIt() throws Exception {
-    Path path = directory.resolve("file");
-    try (FileChannel file =
-        FileChannel.open(path, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
-      BoltWriter writer =
-          new BoltWriter(
-              file,
-              () -> {
-                throw new IOException("enough");
-              });
-
-      assertThatThrownBy(
-              () -> {
-                for (Row row : rows(100_000, 100, 6)) {
-                  writer.put(row.key(), row.value());
-                }
-              })
-          .hasMessage("enough");
     }
   }
 }

@@ -10,6 +10,7 @@ import io.kvorum.mvcc.LeaseRecord;
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.mvcc.StoreOptions;
 import io.kvorum.mvcc.WriteTxn;
+import io.kvorum.mvcc.checkpoint.StoreCheckpoint;
 import io.kvorum.proto.auth.User;
 import io.kvorum.proto.mvcc.KeyValue;
 import io.kvorum.proto.storage.AuthStatus;
@@ -32,6 +33,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class StoreBackupsTest {
   private static final int DIGEST_BYTES = 32;
@@ -205,9 +208,65 @@ class StoreBackupsTest {
         .isEqualTo(MessageDigest.getInstance("SHA-256").digest(Arrays.copyOf(bytes, size)));
   }
 
+  /// Runs an action at every check, and collects the pieces.
+  private record Collector(StoreCheckpoint.Receiver<Integer> atCheck, ByteString.Output pieces)
+      implements StoreBackups.Target {
+    /// @param atCheck gets the number of bytes so far
+    Collector(StoreCheckpoint.Receiver<Integer> atCheck) {
+      this(atCheck, ByteString.newOutput());
+    }
+
+    @Override
+    public void check() throws IOException {
+      atCheck.take(pieces.size());
+    }
+
+    @Override
+    public void take(ByteString piece) throws IOException {
+      piece.writeTo(pieces);
+    }
+  }
+
+  private void putLargeKeys() {
+    for (int i = 0; i < 20; i++) {
+      ByteString key = bytes("k" + i);
+      write(txn -> txn.put(key, ByteString.copyFrom(new byte[100_000]), 0));
+    }
+    apply(batch -> batch.compact(10));
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 500_000})
+  void target_givesUp_endsTheBackupAndLeavesNothing(int enoughBytes) {
+    putLargeKeys();
+    Collector target =
+        new Collector(
+            bytes -> {
+              if (bytes >= enoughBytes) {
+                throw new IOException("enough");
+              }
+            });
+
+    assertThatThrownBy(() -> backups.sendTo(target)).hasMessage("enough");
+
+    assertThat(target.pieces().size()).isLessThan(1_000_000);
+  }
+
   @Test
-  void backupNobodyWants_given_up_leavesNothing() {
-    assertThatThrownBy(() -> backups.spool(() -> false)).isInstanceOf(IOException.class);
+  void store_changesWhileBackupIsSent_isSavedAsItWas() throws Exception {
+    putLargeKeys();
+    ByteString undisturbed = backups.sendTo(new Collector(_ -> {}));
+
+    ByteString digest =
+        backups.sendTo(
+            new Collector(
+                bytes -> {
+                  if (bytes > 0) {
+                    write(txn -> txn.put(bytes("k19"), bytes("later"), 0));
+                  }
+                }));
+
+    assertThat(digest).isEqualTo(undisturbed);
   }
 
   @Test

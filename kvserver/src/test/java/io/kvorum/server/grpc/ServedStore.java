@@ -74,6 +74,8 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
@@ -127,6 +129,7 @@ final class ServedStore implements AutoCloseable {
 
   private final EventLoopGroup group =
       new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
+  private final ExecutorService backups = Executors.newCachedThreadPool();
   private final Server server;
   private final ManagedChannel channel;
   private volatile Optional<ReadFailure> readFailure = Optional.empty();
@@ -151,7 +154,7 @@ final class ServedStore implements AutoCloseable {
     this.snapshots =
         new SnapshotDownloads(
             new StoreBackups(store, Files.createDirectories(directory.resolveSibling("tmp"))),
-            Thread::startVirtualThread,
+            backups,
             loops(),
             clock,
             _ -> {});
@@ -453,6 +456,8 @@ final class ServedStore implements AutoCloseable {
     group.shutdownGracefully(0, 1, TimeUnit.SECONDS).awaitUninterruptibly();
     threads.close();
     hashes.close();
+    backups.shutdownNow();
+    backups.close();
     store.close();
   }
 }

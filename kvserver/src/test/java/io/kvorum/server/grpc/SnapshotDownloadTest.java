@@ -17,6 +17,7 @@ import java.security.MessageDigest;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
@@ -31,13 +32,13 @@ class SnapshotDownloadTest {
   @TempDir Path directory;
   private ServedStore served;
 
-  /// Serves more bytes than a connection holds for a client that does not read.
+  /// Serves more bytes than the server and the connection hold for a client that does not read.
   @BeforeEach
   void serve() throws Exception {
     served = ServedStore.in(directory.resolve("db"));
     served.apply(
         batch -> ClusterState.found(batch, List.of(Member.newBuilder().setId(17).build())));
-    for (int i = 0; i < 8; i++) {
+    for (int i = 0; i < 24; i++) {
       byte[] value = new byte[1 << 20];
       new Random(i).nextBytes(value);
       served.put("k" + i, ByteString.copyFrom(value));
@@ -97,7 +98,7 @@ class SnapshotDownloadTest {
     ByteString digest = messages.removeLast().getBlob();
     long rest = messages.stream().mapToLong(message -> message.getBlob().size()).sum();
     MessageDigest sha256 = MessageDigest.getInstance("SHA-256");
-    assertThat(rest).isGreaterThan(8 << 20).matches(size -> size % 512 == 0);
+    assertThat(rest).isGreaterThan(24 << 20).matches(size -> size % 512 == 0);
     for (SnapshotResponse message : messages) {
       rest -= message.getBlob().size();
       assertThat(message.getBlob().size()).isBetween(1, 32 << 10);
@@ -133,6 +134,18 @@ class SnapshotDownloadTest {
           served.snapshots.tick();
           return isServed();
         });
+  }
+
+  @Test
+  void idleClient_leaves_freesItsCheckpoint() {
+    Path temporary = directory.resolve("tmp");
+    IdleClient client = new IdleClient();
+    var _ = client.first.join();
+    var _ = download(); // meanwhile the first one gets stuck
+
+    client.call.cancel("enough", null);
+
+    Calls.await(() -> Objects.requireNonNull(temporary.toFile().list()).length == 0);
   }
 
   private boolean isServed() {

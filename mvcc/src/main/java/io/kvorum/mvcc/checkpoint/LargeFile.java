@@ -15,8 +15,8 @@ import java.util.concurrent.locks.LockSupport;
 /// that the disk has to do before them (decision 18).
 public final class LargeFile {
   private static final long UNSYNCED_BYTES = 1 << 20;
-  private static final long DELETED_BYTES = 16 << 20;
-  private static final long DELETION_PAUSE_NANOS = 125_000_000;
+  private static final long DELETED_BYTES = 2 << 20;
+  private static final long DELETION_PAUSE_NANOS = 15_625_000;
 
   private LargeFile() {}
 

@@ -23,6 +23,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.NavigableMap;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /// A checkpoint of a store ([io.kvorum.mvcc.MvccStore#checkpoint]) that is open for reading.
 ///
@@ -33,8 +34,11 @@ public final class StoreCheckpoint implements AutoCloseable {
 
   private final CheckpointView view;
   private final CheckpointFacts facts;
+  private final Path temporary;
+  private @Nullable VersionSort kept; // null until compacted versions have been sorted
 
-  private StoreCheckpoint(CheckpointView view) {
+  private StoreCheckpoint(CheckpointView view, Path temporary) {
+    this.temporary = temporary;
     this.view = view;
     this.facts = CheckpointFacts.of(view);
   }
@@ -63,11 +67,11 @@ public final class StoreCheckpoint implements AutoCloseable {
   /// Opens the checkpoint in `directory`. Throws [io.kvorum.mvcc.rocks.StoreUnusable] or
   /// [StorageFailure] if that is impossible.
   ///
-  /// @param temporary a directory for the files that RocksDB writes meanwhile
+  /// @param temporary a directory for the files that RocksDB and sorting need meanwhile
   public static StoreCheckpoint open(Path directory, Path temporary) {
     CheckpointView view = CheckpointView.open(directory, temporary);
     try {
-      return new StoreCheckpoint(view);
+      return new StoreCheckpoint(view, temporary);
     } catch (RuntimeException e) {
       view.close();
       throw e;
@@ -106,16 +110,18 @@ public final class StoreCheckpoint implements AutoCloseable {
   /// (spec/snapshot-file.md §4): of each key that is live at the compacted revision its newest
   /// version up to there, the deletes of that revision, and every change after it.
   ///
-  /// @param spool a file that is created to sort what was compacted, and deleted again
-  public void versions(Path spool, Receiver<Version> receiver) throws IOException {
+  /// The first call sorts what was compacted, and later calls use the result. After a failure, the
+  /// checkpoint can only be closed.
+  public void versions(Receiver<Version> receiver) throws IOException {
     long compacted = Math.max(0, facts.compacted());
     HistoryTable history = new HistoryTable(view);
     try {
       if (compacted > 0) {
-        try (VersionSort sort = new VersionSort(spool, SORT_BYTES)) {
-          addKept(compacted, history, sort);
-          sort.forEach(receiver);
+        if (kept == null) {
+          kept = new VersionSort(temporary.resolve("versions"), SORT_BYTES);
+          addKept(compacted, history, kept);
         }
+        kept.forEach(receiver);
       }
       try (HistoryScan changes = history.scan(compacted + 1, facts.head())) {
         for (HistoryEntry next = changes.next(); next != null; next = changes.next()) {
@@ -154,6 +160,9 @@ public final class StoreCheckpoint implements AutoCloseable {
 
   @Override
   public void close() {
+    if (kept != null) {
+      kept.close();
+    }
     view.close();
   }
 }

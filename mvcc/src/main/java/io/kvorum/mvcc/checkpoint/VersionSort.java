@@ -39,6 +39,9 @@ final class VersionSort implements Closeable {
   private static final int MIN_BUFFER_BYTES = 4 << 10;
   private static final int MAX_BUFFER_BYTES = 256 << 10;
 
+  /// A merge lasts as long as its client reads, so this many fit into the memory of one sort.
+  private static final int MERGES = 4;
+
   private final int memoryBytes;
   private final FileChannel file;
   private final List<Integer> starts = new ArrayList<>();
@@ -97,12 +100,14 @@ final class VersionSort implements Closeable {
     rows.clear();
   }
 
-  /// Passes on all versions in the order of their revisions. Nothing can be added any more.
+  /// Passes on all versions in the order of their revisions. This can be repeated, but nothing can
+  /// be added any more.
   void forEach(Receiver<Version> receiver) throws IOException {
     endRun();
     rows = ByteBuffer.allocate(0); // the buffers take its place
     int bufferBytes =
-        Math.clamp(memoryBytes / Math.max(1, runs.size()), MIN_BUFFER_BYTES, MAX_BUFFER_BYTES);
+        Math.clamp(
+            memoryBytes / MERGES / Math.max(1, runs.size()), MIN_BUFFER_BYTES, MAX_BUFFER_BYTES);
     PriorityQueue<RunReader> readers =
         new PriorityQueue<>(Comparator.comparing(reader -> reader.current.revision()));
     for (Run run : runs) {
