@@ -38,7 +38,7 @@ final class MemberThreads {
     this.clock = Executors.newSingleThreadScheduledExecutor(named("clock"));
     this.passwords = new PasswordThreads(Math.max(1, cores / 4), this::named, clock);
     lifetime.add(() -> passwords.pools().forEach(MemberThreads::end));
-    this.backups = Executors.newCachedThreadPool(Niceness.SMALL_SHARE.of(named("backups")));
+    this.backups = Executors.newCachedThreadPool(Niceness.BULK.of(named("backups")));
     lifetime.add(() -> end(backups));
   }
 
