@@ -42,7 +42,7 @@ public final class StoreBackups implements BackupSource {
 
   private final MvccStore store;
   private final Path temporary;
-  private final Semaphore turn = new Semaphore(1, true);
+  private final Semaphore turns = new Semaphore(1, true);
 
   /// @param temporary a directory on the disk of the store, which is emptied at each start
   public StoreBackups(MvccStore store, Path temporary) {
@@ -102,35 +102,52 @@ public final class StoreBackups implements BackupSource {
 
   /// Gives a backup of the newest applied state to `target`, and returns its SHA-256.
   public ByteString sendTo(Target target) throws IOException {
-    target.check();
-    requireRoom(temporary);
-    Path place = Files.createTempDirectory(temporary, "backup-");
-    try {
-      Path directory = place.resolve("checkpoint");
-      store.checkpoint(directory);
-      try (StoreCheckpoint checkpoint = StoreCheckpoint.open(directory, place)) {
-        return send(checkpoint, measure(checkpoint, target), target);
+    try (Turn turn = new Turn()) {
+      target.check();
+      requireRoom(temporary);
+      Path place = Files.createTempDirectory(temporary, "backup-");
+      try (StoreCheckpoint checkpoint = checkpointIn(place)) {
+        BoltWriter nowhere = new BoltWriter(pieces(target, _ -> {}));
+        BoltWriter.Head head = new BackupContent(checkpoint, nowhere).write();
+        turn.end(); // the target decides how long the rest takes
+        return send(checkpoint, head, target);
+      } finally {
+        SnapshotFolder.deleteTree(place);
       }
     } catch (StorageFailure | StoreUnusable e) {
       throw new IOException(e.getMessage(), e);
-    } finally {
-      SnapshotFolder.deleteTree(place);
     }
   }
 
-  private BoltWriter.Head measure(StoreCheckpoint checkpoint, Target target) throws IOException {
-    try {
-      turn.acquire();
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new InterruptedIOException("interrupted while waiting for another backup");
+  private StoreCheckpoint checkpointIn(Path place) {
+    Path directory = place.resolve("checkpoint");
+    store.checkpoint(directory);
+    return StoreCheckpoint.open(directory, place);
+  }
+
+  /// The right to take a checkpoint and make its first pass. The constructor waits for it.
+  private final class Turn implements AutoCloseable {
+    private boolean hasEnded;
+
+    Turn() throws InterruptedIOException {
+      try {
+        turns.acquire();
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+        throw new InterruptedIOException("interrupted while waiting for another backup");
+      }
     }
-    try {
-      target.check();
-      requireRoom(temporary); // the backup before this one may have taken it
-      return new BackupContent(checkpoint, new BoltWriter(pieces(target, _ -> {}))).write();
-    } finally {
-      turn.release();
+
+    void end() {
+      if (!hasEnded) {
+        hasEnded = true;
+        turns.release();
+      }
+    }
+
+    @Override
+    public void close() {
+      end();
     }
   }
 
