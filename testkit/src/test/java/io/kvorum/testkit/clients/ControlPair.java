@@ -98,7 +98,7 @@ final class ControlPair implements AutoCloseable {
   private static final class Side implements AutoCloseable {
     private final ServerProcess server;
     private final ExternalProgram program;
-    private final Map<String, String> ids = new LinkedHashMap<>();
+    private final Map<String, Long> ids = new LinkedHashMap<>();
 
     Side(ControlProgram control, ServerKind kind, Path directory) throws IOException {
       ExternalProgram installed = control.in(directory);
@@ -115,8 +115,8 @@ final class ControlPair implements AutoCloseable {
       List<String> own = new ArrayList<>();
       for (String word : words) {
         String replaced = word.replace("{endpoint}", server.endpoint());
-        for (Map.Entry<String, String> id : ids.entrySet()) {
-          replaced = replaced.replace(id.getKey(), id.getValue());
+        for (Map.Entry<String, Long> id : ids.entrySet()) {
+          replaced = replaced.replace(id.getKey(), "%016x".formatted(id.getValue()));
         }
         own.add(replaced);
       }
@@ -126,8 +126,10 @@ final class ControlPair implements AutoCloseable {
     void learn(String name, String pattern, Printed streams) {
       Matcher matcher = Pattern.compile(pattern).matcher(streams.output());
       assertThat(matcher.find()).as("%s in %s", pattern, streams).isTrue();
-      String id = matcher.group(1);
-      ids.put("{" + name + "}", id.length() == 16 ? id : "%016x".formatted(Long.parseLong(id)));
+      String hex = matcher.group("hex");
+      long id =
+          hex == null ? Long.parseLong(matcher.group("decimal")) : Long.parseUnsignedLong(hex, 16);
+      ids.put("{" + name + "}", id);
     }
 
     Printed withoutOwn(Printed streams) {
@@ -137,11 +139,14 @@ final class ControlPair implements AutoCloseable {
 
     private String withoutOwn(String text) {
       String same = LOG_LINE.matcher(text).replaceAll("");
-      same = same.replace(Integer.toString(server.clientPort()), "{port}");
-      for (Map.Entry<String, String> id : ids.entrySet()) {
-        String decimal = Long.toString(Long.parseUnsignedLong(id.getValue(), 16));
-        same = same.replace(id.getValue(), id.getKey()).replace(decimal, id.getKey());
+      for (Map.Entry<String, Long> id : ids.entrySet()) {
+        // Short ids of leases are filled up with zeros, and those of members with spaces.
+        same =
+            same.replace("%016x".formatted(id.getValue()), id.getKey())
+                .replace("%16x".formatted(id.getValue()), id.getKey())
+                .replace(Long.toString(id.getValue()), id.getKey());
       }
+      same = same.replace(Integer.toString(server.clientPort()), "{port}");
       same = LOCK_KEY.matcher(same).replaceAll("{lease}");
       same = DURATION.matcher(same).replaceAll("{time}");
       same = SECONDS_LEFT.matcher(same).replaceAll("{seconds}");
@@ -228,7 +233,7 @@ final class ControlPair implements AutoCloseable {
 
   /// Like [#compare(String...)], and stores the id that each program prints under `{name}`.
   ///
-  /// @param pattern finds the id as its first group; an id of 16 digits is hexadecimal
+  /// @param pattern finds the id as its group `hex`, or else as `decimal`
   void learn(String name, String pattern, String... words)
       throws IOException, InterruptedException {
     List<String> all = List.of(words);

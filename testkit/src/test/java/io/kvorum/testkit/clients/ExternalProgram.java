@@ -56,6 +56,7 @@ record ExternalProgram(List<String> command, Path directory, Map<String, String>
             "-Xshare:auto",
             // The first run stores the loaded classes in an archive, which halves the time of later
             // runs.
+            "-XX:-PrintWarnings", // the JVM warns whenever it cannot use the archive
             "-XX:+AutoCreateSharedArchive",
             "-XX:SharedArchiveFile=" + root.resolve("target/ctl-classes.jsa"),
             "-Xlog:disable",

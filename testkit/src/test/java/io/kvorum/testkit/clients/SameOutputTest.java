@@ -19,10 +19,10 @@ class SameOutputTest {
       List.of("simple", "fields", "json", "protobuf", "table");
 
   /// Finds the id of a new lease in the forms `simple`, `fields` and `json`.
-  private static final String GRANTED = "(?:lease |\"ID\" ?: ?)([0-9a-f]+)";
+  private static final String GRANTED = "lease (?<hex>[0-9a-f]+)|\"ID\" ?: ?(?<decimal>\\d+)";
 
   /// Finds the id of a new member.
-  private static final String ADDED = "Member +([0-9a-f]+) added";
+  private static final String ADDED = "Member +(?<hex>[0-9a-f]+) added";
 
   private final ControlPair.Kind kind;
   @TempDir Path directory;
