@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.X509ExtendedTrustManager;
 
@@ -34,10 +35,15 @@ final class CertificateRule extends X509ExtendedTrustManager {
   private final Set<BigInteger> revoked;
   private final TlsConfig.Trust trust;
 
-  /// Accepted chains, and when the first of their certificates expires. Clients connect again and
-  /// again with the same certificates, whose signatures take longer to check than the rest of a
-  /// handshake.
-  private final Map<List<X509Certificate>, Instant> accepted = new ConcurrentHashMap<>();
+  /// Clients connect again and again with the same certificates, which take longer to parse and to
+  /// check than the rest of a handshake.
+  private final Map<List<X509Certificate>, Accepted> accepted = new ConcurrentHashMap<>();
+
+  /// What is remembered of an accepted chain.
+  ///
+  /// @param expiry when the first of its certificates expires
+  /// @param names those of its first certificate
+  private record Accepted(Instant expiry, CertificateNames names) {}
 
   /// @param authorities the JDK's check that a certificate leads to a trusted authority
   /// @param revoked the serial numbers of revoked certificates, of whatever authority
@@ -77,20 +83,26 @@ final class CertificateRule extends X509ExtendedTrustManager {
 
   /// Checks the chain of a client, of which nothing depends on the connection.
   private void checkClient(X509Certificate[] chain, Check byAuthority) throws CertificateException {
-    List<X509Certificate> known = List.of(chain);
-    if (accepted.getOrDefault(known, Instant.MIN).isAfter(Instant.now())) {
+    Accepted earlier = accepted.get(List.of(chain));
+    if (earlier != null && earlier.expiry().isAfter(Instant.now())) {
       return;
     }
     check(chain, byAuthority);
     if (accepted.size() >= MOST_REMEMBERED) {
       accepted.clear();
     }
-    accepted.put(
-        known,
-        known.stream()
+    Instant expiry =
+        Stream.of(chain)
             .map(certificate -> certificate.getNotAfter().toInstant())
             .min(Instant::compareTo)
-            .orElse(Instant.MIN));
+            .orElse(Instant.MIN);
+    accepted.put(List.of(chain), new Accepted(expiry, CertificateNames.of(chain[0])));
+  }
+
+  /// Returns the names in the first certificate of a chain.
+  CertificateNames namesOf(X509Certificate[] chain) {
+    Accepted earlier = accepted.get(List.of(chain));
+    return earlier != null ? earlier.names() : CertificateNames.of(chain[0]);
   }
 
   private void check(X509Certificate[] chain, Check byAuthority) throws CertificateException {

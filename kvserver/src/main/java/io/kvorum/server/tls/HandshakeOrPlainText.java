@@ -7,6 +7,7 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.ByteToMessageDecoder;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.concurrent.Executor;
 
 /// Begins a connection on a port with TLS. A TLS handshake replaces it by the handler that makes
 /// the handshake. A client that speaks plain text gets an answer, and the connection is closed.
@@ -37,10 +38,12 @@ final class HandshakeOrPlainText extends ByteToMessageDecoder {
           .getBytes(StandardCharsets.US_ASCII);
 
   private final Tls tls;
+  private final Executor handshakes;
   private boolean isRejected;
 
-  HandshakeOrPlainText(Tls tls) {
+  HandshakeOrPlainText(Tls tls, Executor handshakes) {
     this.tls = tls;
+    this.handshakes = handshakes;
   }
 
   @Override
@@ -50,7 +53,7 @@ final class HandshakeOrPlainText extends ByteToMessageDecoder {
       in.skipBytes(in.readableBytes());
     } else if (first == HANDSHAKE) {
       // The new handler gets the bytes that have been read.
-      context.pipeline().replace(this, null, tls.handshake(context.channel()));
+      context.pipeline().replace(this, null, tls.handshake(context.channel(), handshakes));
     } else {
       isRejected = true;
       tls.rejected(context.channel(), "the client speaks plain text, but this port requires TLS");

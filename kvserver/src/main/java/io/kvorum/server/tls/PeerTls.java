@@ -3,6 +3,7 @@ package io.kvorum.server.tls;
 import io.kvorum.raft.peer.PeerAddress;
 import io.kvorum.raft.peer.PeerEncryption;
 import io.kvorum.server.config.MemberConfig.TlsConfig;
+import io.kvorum.server.thread.Niceness;
 import io.netty.channel.Channel;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -10,6 +11,10 @@ import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -18,11 +23,23 @@ import org.jspecify.annotations.Nullable;
 /// speak (decision 27).
 ///
 /// A member without certificates has no [Tls] until it connects to another member that has some.
-/// Safe for any thread.
+/// The thread `peer-handshake` signs and checks certificates, so that Raft messages need not wait
+/// for that. Safe for any thread.
 public final class PeerTls implements PeerEncryption, AutoCloseable {
+  /// How many steps of handshakes may wait for their thread. Further handshakes fail.
+  private static final int MAX_WAITING_STEPS = 4_096;
+
   private final TlsConfig config;
   private final Consumer<Tls> observer;
   private final AtomicReference<@Nullable Tls> tls = new AtomicReference<>();
+  private final ExecutorService handshakes =
+      new ThreadPoolExecutor(
+          1,
+          1,
+          0,
+          TimeUnit.SECONDS,
+          new ArrayBlockingQueue<>(MAX_WAITING_STEPS),
+          Niceness.SMALL_SHARE.of(Thread.ofPlatform().name("peer-handshake").daemon().factory()));
   private volatile boolean isClosed;
 
   private PeerTls(TlsConfig config, Consumer<Tls> observer) {
@@ -65,7 +82,7 @@ public final class PeerTls implements PeerEncryption, AutoCloseable {
 
   @Override
   public void accept(Channel channel) {
-    channel.pipeline().addLast(started().accepting());
+    channel.pipeline().addLast(started().accepting(handshakes));
     channel.pipeline().addLast(new AddressCheck(started(), config.trust()));
   }
 
@@ -73,7 +90,8 @@ public final class PeerTls implements PeerEncryption, AutoCloseable {
   public Consumer<Channel> dial(PeerAddress address) throws IOException {
     Tls present = tls();
     int port = address.socket() instanceof InetSocketAddress network ? network.getPort() : 0;
-    return channel -> channel.pipeline().addLast(present.dialling(channel, address.host(), port));
+    return channel ->
+        channel.pipeline().addLast(present.dialling(channel, address.host(), port, handshakes));
   }
 
   @Override
@@ -98,6 +116,7 @@ public final class PeerTls implements PeerEncryption, AutoCloseable {
   @Override
   public void close() {
     isClosed = true;
+    handshakes.shutdown();
     Tls present = tls.get();
     if (present != null) {
       present.close();

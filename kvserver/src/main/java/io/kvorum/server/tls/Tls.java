@@ -3,7 +3,6 @@ package io.kvorum.server.tls;
 import com.google.protobuf.ByteString;
 import io.kvorum.server.config.MemberConfig.TlsConfig;
 import io.kvorum.server.config.Words;
-import io.kvorum.server.thread.Niceness;
 import io.kvorum.server.tls.CertificateRule.Presenter;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
@@ -12,6 +11,7 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.ssl.ApplicationProtocolNames;
 import io.netty.handler.ssl.NotSslRecordException;
 import io.netty.handler.ssl.SslHandler;
+import io.netty.util.AttributeKey;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -31,11 +31,10 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import javax.net.ssl.SSLParameters;
@@ -48,11 +47,7 @@ import org.slf4j.LoggerFactory;
 ///
 /// It reads the certificate files again every second. New connections use the new files, and open
 /// connections whose certificate is no longer accepted are closed. If new files cannot be used, the
-/// old ones stay in force.
-///
-/// Handshakes run on the threads `handshake-n`, because an event loop would delay its other
-/// connections by milliseconds. While the processors are busy, clients that are connected go first.
-/// Safe for any thread.
+/// old ones stay in force. Safe for any thread.
 public final class Tls implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(Tls.class);
 
@@ -61,12 +56,11 @@ public final class Tls implements AutoCloseable {
 
   private static final long RENEWAL_MILLIS = 1_000;
 
-  /// How many steps of handshakes may wait for a thread. Further handshakes fail.
-  private static final int MAX_WAITING_STEPS = 4_096;
+  /// The names in the certificate of the other end. The thread that makes the handshake reads them.
+  private static final AttributeKey<CertificateNames> NAMES = AttributeKey.valueOf("names");
 
   private final Side side;
   private final TlsConfig config;
-  private final ThreadPoolExecutor handshakes;
   private final ScheduledExecutorService renewals;
   private final Map<Channel, Identified> identified = new ConcurrentHashMap<>();
   private final AtomicLong rejectedConnections = new AtomicLong();
@@ -105,15 +99,6 @@ public final class Tls implements AutoCloseable {
     this.side = side;
     this.config = config;
     this.credentials = credentials;
-    int threads = Math.max(1, Runtime.getRuntime().availableProcessors() / 2);
-    this.handshakes =
-        new ThreadPoolExecutor(
-            threads,
-            threads,
-            0,
-            TimeUnit.SECONDS,
-            new ArrayBlockingQueue<>(MAX_WAITING_STEPS),
-            Niceness.SMALL_SHARE.of(Thread.ofPlatform().name("handshake-", 0).daemon().factory()));
     this.renewals =
         Executors.newSingleThreadScheduledExecutor(
             Thread.ofPlatform().name("certificates").daemon().factory());
@@ -141,13 +126,15 @@ public final class Tls implements AutoCloseable {
   }
 
   /// Returns the first handler of a connection that this member has accepted.
-  public ChannelHandler accepting() {
-    return new HandshakeOrPlainText(this);
+  ///
+  /// @param handshakes signs and checks certificates, which takes up to milliseconds
+  public ChannelHandler accepting(Executor handshakes) {
+    return new HandshakeOrPlainText(this, handshakes);
   }
 
   /// Returns the first handler of a connection that this member opens. The other end must have a
   /// certificate for `host`.
-  public ChannelHandler dialling(Channel channel, String host, int port) {
+  ChannelHandler dialling(Channel channel, String host, int port, Executor handshakes) {
     Credentials used = credentials;
     return watched(
         used,
@@ -212,7 +199,7 @@ public final class Tls implements AutoCloseable {
   }
 
   /// Returns the handler that makes the handshake of an accepted connection.
-  SslHandler handshake(Channel channel) {
+  SslHandler handshake(Channel channel, Executor handshakes) {
     Credentials used = credentials;
     return watched(
         used, used.accepting().newHandler(channel.alloc(), handshakes), channel, Presenter.CLIENT);
@@ -257,6 +244,7 @@ public final class Tls implements AutoCloseable {
 
   private void remember(Channel channel, Identified other, Credentials used) {
     if (other.chain().length > 0) {
+      channel.attr(NAMES).set(used.rule().namesOf(other.chain()));
       identified.put(channel, other);
       channel.closeFuture().addListener(_ -> identified.remove(channel));
       if (credentials != used) { // the renewal may have looked for open connections already
@@ -287,8 +275,8 @@ public final class Tls implements AutoCloseable {
   public Optional<String> commonNameOn(Channel channel) {
     return config.selfSigned().isPresent()
         ? Optional.empty()
-        : presentedOn(channel)
-            .map(certificate -> CertificateNames.of(certificate).commonName().orElse(""));
+        : Optional.ofNullable(channel.attr(NAMES).get())
+            .map(names -> names.commonName().orElse(""));
   }
 
   /// Counts and logs a connection that was closed because of what it presented.
@@ -372,10 +360,9 @@ public final class Tls implements AutoCloseable {
     return rejectedConnections.get();
   }
 
-  /// Stops renewals and handshakes. Open connections can still be used.
+  /// Stops renewals. Open connections can still be used.
   @Override
   public void close() {
     renewals.shutdownNow();
-    handshakes.shutdown();
   }
 }

@@ -77,6 +77,7 @@ public final class ClientPort implements AutoCloseable {
     Http1OrHttp2 protocols =
         new Http1OrHttp2(
             gate,
+            loops.serving(),
             new HttpExchange.Service(
                 point.http(),
                 limits.maxMessageBytes(),
@@ -88,8 +89,8 @@ public final class ClientPort implements AutoCloseable {
         NettyServerBuilder.forAddress(
                 point.address(loops), InternalNettyServerCredentials.create(protocols))
             .channelType(loops.channelType(point.url()))
-            .bossEventLoopGroup(loops.group())
-            .workerEventLoopGroup(loops.group())
+            .bossEventLoopGroup(loops.accepting(point.url()))
+            .workerEventLoopGroup(loops.accepting(point.url()))
             .directExecutor()
             .withOption(ChannelOption.SO_BACKLOG, PortLimits.ACCEPT_BACKLOG)
             // gRPC's own allocator frees the memory of each large answer. The next answer then
@@ -196,9 +197,7 @@ public final class ClientPort implements AutoCloseable {
   public void close() {
     health.enterTerminalState();
     servers.forEach(Server::shutdown);
-    for (Channel channel : gate.open()) {
-      channel.eventLoop().execute(() -> finish(channel));
-    }
+    gate.open().forEach(ClientPort::finish);
     try {
       awaitAnswers();
       gate.open().forEach(Farewell::cut);
@@ -226,6 +225,10 @@ public final class ClientPort implements AutoCloseable {
   /// Closes an HTTP/1 connection after the exchange in progress. Clients of HTTP/2 are told by
   /// grpc-java that the port closes.
   private static void finish(Channel channel) {
+    if (!channel.eventLoop().inEventLoop()) { // asked again there, because it may move meanwhile
+      channel.eventLoop().execute(() -> finish(channel));
+      return;
+    }
     ChannelHandlerContext http1 = channel.pipeline().context(Http1Connection.class);
     if (http1 != null) {
       Http1Connection.closeWhenDone(http1);

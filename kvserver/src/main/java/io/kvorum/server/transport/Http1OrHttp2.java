@@ -11,6 +11,7 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.EventLoopGroup;
 import io.netty.handler.codec.ByteToMessageDecoder;
 import io.netty.handler.codec.http.HttpScheme;
 import io.netty.util.AsciiString;
@@ -31,9 +32,10 @@ import org.slf4j.LoggerFactory;
 /// anything else     closed (a port scanner, noise)
 /// ```
 ///
-/// On an encrypted listen point, these are the first bytes after the TLS handshake. ALPN only tells
-/// the client that both protocols are available.
-record Http1OrHttp2(ConnectionGate gate, HttpExchange.Service http)
+/// On an encrypted listen point, these are the first bytes after the TLS handshake, and the
+/// connection has moved to one of the loops `serving` before (`HandOver`). ALPN only tells the
+/// client that both protocols are available.
+record Http1OrHttp2(ConnectionGate gate, EventLoopGroup serving, HttpExchange.Service http)
     implements InternalProtocolNegotiator.ProtocolNegotiator {
   private static final Logger LOG = LoggerFactory.getLogger(Http1OrHttp2.class);
   private static final byte[] HTTP_2 = "PRI ".getBytes(StandardCharsets.US_ASCII);
@@ -73,7 +75,10 @@ record Http1OrHttp2(ConnectionGate gate, HttpExchange.Service http)
     public void handlerAdded(ChannelHandlerContext context) {
       gate.admit(context.channel());
       if (http.tls().isPresent()) {
-        context.pipeline().addBefore(context.name(), null, http.tls().get().accepting());
+        context
+            .pipeline()
+            .addBefore(context.name(), null, http.tls().get().accepting(context.executor()))
+            .addBefore(context.name(), null, new HandOver(serving));
       }
     }
 

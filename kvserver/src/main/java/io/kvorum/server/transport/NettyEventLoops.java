@@ -2,6 +2,7 @@ package io.kvorum.server.transport;
 
 import io.kvorum.invariant.Invariant;
 import io.kvorum.server.config.ListenUrl;
+import io.kvorum.server.thread.Niceness;
 import io.netty.channel.EventLoop;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.IoHandlerFactory;
@@ -14,7 +15,6 @@ import io.netty.channel.epoll.EpollServerSocketChannel;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.util.concurrent.DefaultThreadFactory;
-import io.netty.util.concurrent.EventExecutor;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Executor;
@@ -23,21 +23,26 @@ import java.util.concurrent.TimeUnit;
 /// Netty's event loops for client connections. They use native epoll if its library loads, and NIO
 /// otherwise.
 ///
-/// The threads are named `client-<n>`. The same loops accept and serve connections: a separate
-/// thread for accepting gains nothing when there are fewer cores than busy threads.
+/// The threads `client-n` serve all connections, and accept those without TLS. The threads
+/// `handshake-n` accept those with TLS and make their handshakes, at a low priority (decision 37).
+/// They only start if a port has TLS.
 public final class NettyEventLoops implements EventLoops, AutoCloseable {
   private static final int MAX_LOOPS = 8;
   private static final int CORES_WITH_ONE_LOOP = 2;
 
-  private final EventLoopGroup group;
-  private final List<EventLoop> loops;
+  private final EventLoopGroup serving;
+  private final EventLoopGroup handshaking;
+  private final List<EventLoop> loops = new ArrayList<>();
   private final Class<? extends ServerChannel> channelType;
 
   private NettyEventLoops(
-      EventLoopGroup group, List<EventLoop> loops, Class<? extends ServerChannel> channelType) {
-    this.group = group;
-    this.loops = loops;
+      int count, IoHandlerFactory io, Class<? extends ServerChannel> channelType) {
+    this.serving = new MultiThreadIoEventLoopGroup(count, new DefaultThreadFactory("client"), io);
+    this.handshaking =
+        new MultiThreadIoEventLoopGroup(
+            count, Niceness.BULK.of(new DefaultThreadFactory("handshake")), io);
     this.channelType = channelType;
+    serving.forEach(loop -> loops.add((EventLoop) loop));
   }
 
   /// Returns the number of loops. Machines of up to two cores get one, because `raft`, `log` and
@@ -48,18 +53,9 @@ public final class NettyEventLoops implements EventLoops, AutoCloseable {
   }
 
   public static NettyEventLoops start(int count) {
-    boolean epoll = Epoll.isAvailable();
-    IoHandlerFactory factory = epoll ? EpollIoHandler.newFactory() : NioIoHandler.newFactory();
-    EventLoopGroup group =
-        new MultiThreadIoEventLoopGroup(count, new DefaultThreadFactory("client"), factory);
-    List<EventLoop> loops = new ArrayList<>(count);
-    for (EventExecutor executor : group) {
-      loops.add((EventLoop) executor);
-    }
-    return new NettyEventLoops(
-        group,
-        List.copyOf(loops),
-        epoll ? EpollServerSocketChannel.class : NioServerSocketChannel.class);
+    return Epoll.isAvailable()
+        ? new NettyEventLoops(count, EpollIoHandler.newFactory(), EpollServerSocketChannel.class)
+        : new NettyEventLoops(count, NioIoHandler.newFactory(), NioServerSocketChannel.class);
   }
 
   @Override
@@ -78,8 +74,14 @@ public final class NettyEventLoops implements EventLoops, AutoCloseable {
     return channelType == EpollServerSocketChannel.class;
   }
 
-  EventLoopGroup group() {
-    return group;
+  /// The loops `client-n`.
+  EventLoopGroup serving() {
+    return serving;
+  }
+
+  /// Returns the loops on which the connections to such a URL begin.
+  EventLoopGroup accepting(ListenUrl url) {
+    return url.scheme().isEncrypted() ? handshaking : serving;
   }
 
   /// Returns the type of the channel that listens on such a URL.
@@ -91,6 +93,8 @@ public final class NettyEventLoops implements EventLoops, AutoCloseable {
   /// be closed before (`ClientPort#close`).
   @Override
   public void close() {
-    group.shutdownGracefully(0, 2, TimeUnit.SECONDS).awaitUninterruptibly(3, TimeUnit.SECONDS);
+    for (EventLoopGroup group : List.of(handshaking, serving)) {
+      group.shutdownGracefully(0, 2, TimeUnit.SECONDS).awaitUninterruptibly(3, TimeUnit.SECONDS);
+    }
   }
 }

@@ -7,8 +7,9 @@
 /// serves it, or grpc-java's own handler with `GrpcOrHttpFrames` around its listener. Both turn
 /// HTTP requests into an `HttpExchange`, which may go on over a WebSocket (`WebSocketLines`).
 ///
-/// The event loop of a connection owns everything that belongs to it. This package does not depend
-/// on keys, Raft or health: an `HttpExchange.Handler` answers the HTTP requests.
+/// The event loop of a connection owns everything that belongs to it. An encrypted connection
+/// changes its loop once, after the handshake (`HandOver`). This package does not depend on keys,
+/// Raft or health: an `HttpExchange.Handler` answers the HTTP requests.
 @NullMarked
 package io.kvorum.server.transport;
 

@@ -80,7 +80,7 @@ class RenewalTest {
                 new ChannelInitializer<>() {
                   @Override
                   protected void initChannel(Channel channel) {
-                    channel.pipeline().addLast(tls.accepting());
+                    channel.pipeline().addLast(tls.accepting(Runnable::run));
                   }
                 })
             .bind("127.0.0.1", 0)

@@ -6,6 +6,8 @@ import io.netty.pkitesting.X509Bundle;
 import java.net.InetAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.KeyPairGenerator;
+import java.security.spec.ECGenParameterSpec;
 import java.util.Date;
 import java.util.List;
 import java.util.Optional;
@@ -20,8 +22,27 @@ import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 public final class TestAuthority {
   private final Path directory;
   private final X509Bundle root;
+  private final Engine engine;
+
+  /// The implementations of TLS, each with a curve whose keys make a member use it.
+  public enum Engine {
+    BORING_SSL("secp256r1"),
+    JDK("secp521r1");
+
+    private final String curve;
+
+    Engine(String curve) {
+      this.curve = curve;
+    }
+  }
 
   public TestAuthority(Path directory) throws Exception {
+    this(directory, Engine.BORING_SSL);
+  }
+
+  /// @param engine what members use who present a certificate of this authority
+  public TestAuthority(Path directory, Engine engine) throws Exception {
+    this.engine = engine;
     this.directory = Files.createDirectories(directory);
     this.root =
         new CertificateBuilder()
@@ -50,8 +71,11 @@ public final class TestAuthority {
 
   /// Issues a certificate without writing it.
   public X509Bundle certificateOf(String commonName, String... hosts) throws Exception {
+    KeyPairGenerator keys = KeyPairGenerator.getInstance("EC");
+    keys.initialize(new ECGenParameterSpec(engine.curve));
     CertificateBuilder builder =
         new CertificateBuilder()
+            .keyPair(keys.generateKeyPair())
             .subject("CN=" + commonName)
             .addExtendedKeyUsageServerAuth()
             .addExtendedKeyUsageClientAuth();

@@ -326,7 +326,7 @@ class ClientPortLifecycleTest {
   void current_outsideTheLoops_isAProgrammingError() throws Exception {
     try (NettyEventLoops loops = NettyEventLoops.start(2)) {
       AtomicReference<Executor> seen = new AtomicReference<>();
-      var loop = loops.group().next();
+      var loop = loops.serving().next();
       loop.submit(() -> seen.set(loops.current())).sync();
 
       assertThat(seen.get()).isSameAs(loop);

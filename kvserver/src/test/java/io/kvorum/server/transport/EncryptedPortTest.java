@@ -2,23 +2,27 @@ package io.kvorum.server.transport;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 
 import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
-import io.grpc.TlsChannelCredentials;
+import io.grpc.netty.GrpcSslContexts;
 import io.grpc.netty.NettyChannelBuilder;
 import io.kvorum.proto.etcd.KVGrpc;
 import io.kvorum.proto.etcd.PutRequest;
 import io.kvorum.server.config.MemberConfig.TlsConfig;
 import io.kvorum.server.tls.TestAuthority;
 import io.kvorum.server.tls.Tls;
+import io.netty.handler.ssl.SslContextBuilder;
+import io.netty.handler.ssl.SslProvider;
 import io.netty.pkitesting.X509Bundle;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocket;
@@ -26,25 +30,33 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.provider.EnumSource;
 
-/// A client port with mutual TLS (spec/operations.md §5.12).
+/// A client port with mutual TLS (spec/operations.md §5.12), with both implementations of TLS.
+@ParameterizedClass
+@EnumSource(TestAuthority.Engine.class)
 class EncryptedPortTest {
-  private static final HttpExchange.Handler OK =
-      exchange -> exchange.send(HttpAnswer.text(200, "well"));
+  private static final Duration PATIENCE = Duration.ofSeconds(60);
   private static final String GET = "GET /health HTTP/1.1\r\nHost: h\r\nConnection: close\r\n\r\n";
 
+  private final TestAuthority.Engine engine;
   @TempDir Path directory;
   private TestAuthority authority;
   private Tls tls;
   private TestPort port;
 
+  EncryptedPortTest(TestAuthority.Engine engine) {
+    this.engine = engine;
+  }
+
   @BeforeEach
   void open() throws Exception {
-    authority = new TestAuthority(directory);
+    authority = new TestAuthority(directory, engine);
     tls =
         Tls.start(
             Tls.Side.CLIENT, authority.configOf(authority.issue("server", "127.0.0.1"), false));
-    port = new TestPort(tls, OK);
+    port = new TestPort(tls, new HttpEcho());
   }
 
   @AfterEach
@@ -61,7 +73,59 @@ class EncryptedPortTest {
     } finally {
       grpc.shutdownNow();
     }
-    assertThat(get(authority.certificateOf("client"))).startsWith("HTTP/1.1 200 ").endsWith("well");
+    assertThat(get(authority.certificateOf("client"))).startsWith("HTTP/1.1 200 ");
+  }
+
+  @Test
+  void servingLoopIsBusy_clientConnects_handshakeEndsAndTheRequestWaits() throws Exception {
+    CompletableFuture<Void> isFree = new CompletableFuture<>();
+    port.loops().serving().execute(isFree::join);
+
+    try (SSLSocket socket = connect(contextOf(authority.certificateOf("client")))) {
+      socket.startHandshake();
+      socket.getOutputStream().write(GET.getBytes(StandardCharsets.US_ASCII));
+      isFree.complete(null);
+
+      assertThat(answerOn(socket)).startsWith("HTTP/1.1 200 ");
+    } finally {
+      isFree.complete(null);
+    }
+  }
+
+  @Test
+  void largeFirstRequest_arrivesWhileTheConnectionChangesItsLoop_isComplete() throws Exception {
+    SSLContext client = contextOf(authority.certificateOf("client"));
+    String request =
+        "POST /size HTTP/1.1\r\nHost: h\r\nConnection: close\r\nContent-Length: 700001\r\n\r\n"
+            + "x".repeat(700_001);
+
+    for (int i = 0; i < 10; i++) {
+      try (SSLSocket socket = connect(client)) {
+        socket.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
+
+        assertThat(answerOn(socket)).endsWith("700001 bytes;");
+      }
+    }
+  }
+
+  @Test
+  void clients_leaveWithTheirFirstBytes_noConnectionStaysOpen() throws Exception {
+    SSLContext client = contextOf(authority.certificateOf("client"));
+
+    for (int i = 0; i < 40; i++) {
+      try (SSLSocket socket = connect(client)) {
+        socket.setSoLinger(i % 2 == 0, 0); // every second one is reset
+        socket.getOutputStream().write(GET.getBytes(StandardCharsets.US_ASCII));
+      }
+    }
+
+    assertTimeoutPreemptively(
+        PATIENCE,
+        () -> {
+          while (port.port().openConnections() > 0) {
+            TimeUnit.MILLISECONDS.sleep(10);
+          }
+        });
   }
 
   @Test
@@ -101,9 +165,9 @@ class EncryptedPortTest {
 
   private ManagedChannel grpc() throws Exception {
     TlsConfig.KeyPair own = authority.issue("client");
-    return NettyChannelBuilder.forAddress(
-            port.address(),
-            TlsChannelCredentials.newBuilder()
+    return NettyChannelBuilder.forAddress(port.address())
+        .sslContext(
+            GrpcSslContexts.configure(SslContextBuilder.forClient(), SslProvider.JDK)
                 .trustManager(authority.certificate().toFile())
                 .keyManager(own.certificate().toFile(), own.key().toFile())
                 .build())
@@ -113,22 +177,33 @@ class EncryptedPortTest {
 
   /// Sends an HTTP/1 request with this certificate and returns the whole answer.
   private String get(X509Bundle own) throws Exception {
+    try (SSLSocket socket = connect(contextOf(own))) {
+      socket.getOutputStream().write(GET.getBytes(StandardCharsets.US_ASCII));
+      return answerOn(socket);
+    }
+  }
+
+  private SSLContext contextOf(X509Bundle own) throws Exception {
     KeyManagerFactory keys = own.toKeyManagerFactory();
     SSLContext context = SSLContext.getInstance("TLS");
     context.init(
         keys.getKeyManagers(),
         authority.certificateOf("any").toTrustManagerFactory().getTrustManagers(),
         null);
-    try (SSLSocket socket =
+    return context;
+  }
+
+  private SSLSocket connect(SSLContext client) throws IOException {
+    SSLSocket socket =
         (SSLSocket)
-            context
+            client
                 .getSocketFactory()
-                .createSocket(port.address().getAddress(), port.address().getPort())) {
-      OutputStream out = socket.getOutputStream();
-      out.write(GET.getBytes(StandardCharsets.US_ASCII));
-      out.flush();
-      InputStream in = socket.getInputStream();
-      return new String(in.readAllBytes(), StandardCharsets.UTF_8);
-    }
+                .createSocket(port.address().getAddress(), port.address().getPort());
+    socket.setSoTimeout((int) PATIENCE.toMillis());
+    return socket;
+  }
+
+  private static String answerOn(SSLSocket socket) throws IOException {
+    return new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
   }
 }
