@@ -1,19 +1,20 @@
 // Connect opens many connections to a server with TLS, and closes each as soon as the server has greeted it in HTTP/2. Both
-// sides present certificates. benchmarks/compare runs it, because a new connection costs this program less than the servers.
+// sides present certificates. benchmarks/compare runs it on the machine of the server, so it takes as little time as it can:
+// it uses one core, and does not check who has signed the server's certificate. The server's work is the same.
 //
-//	connect -endpoint 127.0.0.1:2379 -cert tls.crt -key tls.key -cacert ca.crt -rate 1000 -seconds 5
+//	connect -endpoint 127.0.0.1:2379 -cert tls.crt -key tls.key -rate 1000 -seconds 5
 //
 // It prints how many connections succeeded per second. If the server is too slow for the rate, the connections wait for it.
 package main
 
 import (
 	"crypto/tls"
-	"crypto/x509"
 	"flag"
 	"fmt"
 	"io"
 	"log"
-	"os"
+	"runtime"
+	"runtime/debug"
 	"sync"
 	"time"
 )
@@ -30,12 +31,13 @@ func main() {
 	endpoint := flag.String("endpoint", "127.0.0.1:2379", "host:port of the server")
 	cert := flag.String("cert", "", "file with the certificate of the client")
 	key := flag.String("key", "", "file with its key")
-	authorities := flag.String("cacert", "", "file with the authorities of the server")
 	rate := flag.Int("rate", 1000, "new connections per second")
 	seconds := flag.Int("seconds", 5, "how long")
 	flag.Parse()
 
-	config := configuration(*cert, *key, *authorities)
+	runtime.GOMAXPROCS(1)
+	debug.SetGCPercent(800)
+	config := configuration(*cert, *key)
 	due := make(chan struct{})
 	var workers sync.WaitGroup
 	for range most {
@@ -58,21 +60,15 @@ func main() {
 	fmt.Printf("%.1f\n", float64(done)/time.Since(begin).Seconds())
 }
 
-func configuration(cert, key, authorities string) *tls.Config {
+func configuration(cert, key string) *tls.Config {
 	own, err := tls.LoadX509KeyPair(cert, key)
 	if err != nil {
 		log.Fatal(err)
 	}
-	trusted, err := os.ReadFile(authorities)
-	if err != nil {
-		log.Fatal(err)
-	}
-	pool := x509.NewCertPool()
-	pool.AppendCertsFromPEM(trusted)
 	return &tls.Config{
-		Certificates: []tls.Certificate{own},
-		RootCAs:      pool,
-		NextProtos:   []string{"h2"},
+		Certificates:       []tls.Certificate{own},
+		InsecureSkipVerify: true,
+		NextProtos:         []string{"h2"},
 		// By default, Go adds a key exchange that resists quantum computers. It costs both sides a third more time.
 		CurvePreferences: []tls.CurveID{tls.X25519},
 	}

@@ -9,6 +9,8 @@ enum Figure {
   P99("p99, ms", false),
   LOADER_CPU("µs of the loader's CPU per operation", false),
   CONNECTIONS("new connections per second", true),
+  P50_ALONE("p50 of puts alone, ms", false),
+  P50_BESIDE_CONNECTIONS("p50 of puts beside new connections, ms", false),
   P99_ALONE("p99 of puts alone, ms", false),
   P99_BESIDE_CONNECTIONS("p99 of puts beside new connections, ms", false),
   BESIDE_CONNECTIONS("p99 of puts beside them ÷ p99 alone", false),

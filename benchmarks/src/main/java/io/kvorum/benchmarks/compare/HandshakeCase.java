@@ -53,9 +53,9 @@ record HandshakeCase(
   public Map<Figure, Double> measure(MemberGroup group, Duration time)
       throws IOException, InterruptedException {
     LoadPlan plan = plan(group, time);
-    double alone = run(plan.at(RATE), steady).millisAt(99);
+    LoadResult alone = run(plan.at(RATE), steady);
     Process connecting = connect(group, time);
-    double besideConnections = run(plan.at(RATE), steady).millisAt(99);
+    LoadResult besideConnections = run(plan.at(RATE), steady);
     double connections = rateOf(connecting);
     int port = Integer.parseInt(plan.endpoints().getFirst().replaceFirst(".*:", ""));
     try (HandshakeCrowd _ = HandshakeCrowd.begin(port, ENDLESS)) {
@@ -63,14 +63,18 @@ record HandshakeCase(
       return Map.of(
           Figure.CONNECTIONS,
           connections,
+          Figure.P50_ALONE,
+          alone.millisAt(50),
+          Figure.P50_BESIDE_CONNECTIONS,
+          besideConnections.millisAt(50),
           Figure.P99_ALONE,
-          alone,
+          alone.millisAt(99),
           Figure.P99_BESIDE_CONNECTIONS,
-          besideConnections,
+          besideConnections.millisAt(99),
           Figure.BESIDE_CONNECTIONS,
-          besideConnections / alone,
+          besideConnections.millisAt(99) / alone.millisAt(99),
           Figure.BESIDE_HANDSHAKES,
-          besideHandshakes / alone);
+          besideHandshakes / alone.millisAt(99));
     }
   }
 
@@ -93,7 +97,6 @@ record HandshakeCase(
             "-endpoint=" + group.leader().encryptedEndpoint(),
             "-cert=" + certificates.certificate(),
             "-key=" + certificates.key(),
-            "-cacert=" + certificates.authorities(),
             "-rate=" + NEW_PER_SECOND,
             "-seconds=" + SETTLING.plus(time).toSeconds())
         .redirectError(ProcessBuilder.Redirect.INHERIT)
