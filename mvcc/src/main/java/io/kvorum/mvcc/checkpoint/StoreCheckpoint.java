@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// What may be as large as the store is given to a [Receiver] piece by piece. Used by one thread.
 public final class StoreCheckpoint implements AutoCloseable {
-  private static final int SORT_BYTES = 16 << 20;
+  private static final int SORT_BYTES = 8 << 20;
   private static final byte[] FIRST = {};
 
   private final CheckpointView view;

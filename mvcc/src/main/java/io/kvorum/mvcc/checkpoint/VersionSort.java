@@ -3,19 +3,17 @@ package io.kvorum.mvcc.checkpoint;
 import io.kvorum.mvcc.checkpoint.StoreCheckpoint.Receiver;
 import io.kvorum.mvcc.checkpoint.StoreCheckpoint.Version;
 import io.kvorum.mvcc.rocks.StoredRecord;
-import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
 import java.io.Closeable;
-import java.io.DataInputStream;
+import java.io.EOFException;
 import java.io.IOException;
-import java.io.InputStream;
 import java.io.OutputStream;
+import java.lang.foreign.Arena;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.PriorityQueue;
 
@@ -23,8 +21,9 @@ import java.util.PriorityQueue;
 ///
 /// This is an external merge sort. Versions are collected in memory. When it is full, they are
 /// sorted and appended to a file as a run. In the end all runs are read at the same time, each
-/// through a small buffer, and the earliest of their next versions is taken. In the file and in
-/// memory, a version is a row:
+/// through a small buffer, and the earliest of their next versions is taken. Until then only its
+/// revision is read, because a large value for each run might not fit into the heap. In the file
+/// and in memory, a version is a row:
 ///
 /// ```
 /// main 8 B | sub 4 B | key size 4 B | record size 4 B | key | record
@@ -32,27 +31,32 @@ import java.util.PriorityQueue;
 ///
 /// Used by one thread.
 final class VersionSort implements Closeable {
-  private static final int SUB_AT = Long.BYTES;
-  private static final int KEY_SIZE_AT = SUB_AT + Integer.BYTES;
-  private static final int RECORD_SIZE_AT = KEY_SIZE_AT + Integer.BYTES;
-  private static final int HEAD_BYTES = RECORD_SIZE_AT + Integer.BYTES;
+  private static final int HEAD_BYTES = Long.BYTES + 3 * Integer.BYTES;
   private static final int MIN_BUFFER_BYTES = 4 << 10;
   private static final int MAX_BUFFER_BYTES = 256 << 10;
 
-  /// A merge lasts as long as its client reads, so this many fit into the memory of one sort.
-  private static final int MERGES = 4;
-
-  private final int memoryBytes;
   private final FileChannel file;
-  private final List<Integer> starts = new ArrayList<>();
+  private final OutputStream out;
+
+  /// The large buffer is outside of the heap. There it would stay as garbage in the old generation,
+  /// and the process would grow with each backup.
+  private final Arena memory = Arena.ofConfined();
+
+  private final List<Row> collected = new ArrayList<>();
   private final List<Run> runs = new ArrayList<>();
   private ByteBuffer rows;
+  private long fileBytes;
+
+  /// The place of a version in memory. It repeats the revision, so that sorting need not read from
+  /// all over that memory.
+  private record Row(long main, int sub, int start, int size) {}
+
+  /// A sorted part of the file.
+  private record Run(long from, int count) {}
 
   /// @param path a file that is created, and deleted by [#close] or the end of the process
-  /// @param memoryBytes for versions; sorting them takes less than as much again
+  /// @param memoryBytes for versions. Their order takes up to as much again, on the heap
   VersionSort(Path path, int memoryBytes) throws IOException {
-    this.memoryBytes = memoryBytes;
-    this.rows = ByteBuffer.allocate(memoryBytes);
     this.file =
         FileChannel.open(
             path,
@@ -60,43 +64,53 @@ final class VersionSort implements Closeable {
             StandardOpenOption.READ,
             StandardOpenOption.WRITE,
             StandardOpenOption.DELETE_ON_CLOSE);
+    this.out = new BufferedOutputStream(LargeFile.output(file), MAX_BUFFER_BYTES);
+    this.rows = memory.allocate(memoryBytes).asByteBuffer();
+  }
+
+  /// Makes the buffer this large at least. It must be empty.
+  private void require(int bytes) {
+    if (bytes > rows.capacity()) {
+      rows = memory.allocate(Math.max(bytes, 2L * rows.capacity())).asByteBuffer();
+    }
+  }
+
+  private static int compare(long main, int sub, long otherMain, int otherSub) {
+    return main != otherMain ? Long.compare(main, otherMain) : Integer.compare(sub, otherSub);
   }
 
   void add(byte[] key, StoredRecord record) throws IOException {
     int size = HEAD_BYTES + key.length + record.encodedSize();
     if (size > rows.remaining()) {
       endRun();
-      if (size > rows.capacity()) {
-        rows = ByteBuffer.allocate(size);
-      }
+      require(size);
     }
     int start = rows.position();
-    starts.add(start);
+    collected.add(new Row(record.modMain(), record.modSub(), start, size));
     rows.putLong(record.modMain())
         .putInt(record.modSub())
         .putInt(key.length)
         .putInt(record.encodedSize())
         .put(key);
-    record.copyTo(rows.array(), rows.position());
-    rows.position(start + size);
+    record.copyTo(rows);
   }
 
   private void endRun() throws IOException {
-    if (starts.isEmpty()) {
+    if (collected.isEmpty()) {
       return;
     }
-    starts.sort(
-        Comparator.<Integer>comparingLong(rows::getLong)
-            .thenComparingInt(start -> rows.getInt(start + SUB_AT)));
-    runs.add(new Run(file.position(), starts.size()));
-    OutputStream out = new BufferedOutputStream(LargeFile.output(file), MAX_BUFFER_BYTES);
-    for (int start : starts) {
-      int keySize = rows.getInt(start + KEY_SIZE_AT);
-      int recordSize = rows.getInt(start + RECORD_SIZE_AT);
-      out.write(rows.array(), start, HEAD_BYTES + keySize + recordSize);
+    collected.sort((one, other) -> compare(one.main(), one.sub(), other.main(), other.sub()));
+    runs.add(new Run(fileBytes, collected.size()));
+    byte[] piece = new byte[MIN_BUFFER_BYTES];
+    for (Row row : collected) {
+      for (int done = 0; done < row.size(); done += piece.length) {
+        int bytes = Math.min(piece.length, row.size() - done);
+        rows.get(row.start() + done, piece, 0, bytes);
+        out.write(piece, 0, bytes);
+      }
     }
-    out.flush();
-    starts.clear();
+    fileBytes += rows.position();
+    collected.clear();
     rows.clear();
   }
 
@@ -104,78 +118,82 @@ final class VersionSort implements Closeable {
   /// be added any more.
   void forEach(Receiver<Version> receiver) throws IOException {
     endRun();
-    rows = ByteBuffer.allocate(0); // the buffers take its place
-    int bufferBytes =
-        Math.clamp(
-            memoryBytes / MERGES / Math.max(1, runs.size()), MIN_BUFFER_BYTES, MAX_BUFFER_BYTES);
+    out.flush();
+    require(runs.size() * MIN_BUFFER_BYTES);
+    int bufferBytes = Math.min(rows.capacity() / Math.max(1, runs.size()), MAX_BUFFER_BYTES);
     PriorityQueue<RunReader> readers =
-        new PriorityQueue<>(Comparator.comparing(reader -> reader.current.revision()));
-    for (Run run : runs) {
-      readers.add(new RunReader(run, bufferBytes));
+        new PriorityQueue<>((one, other) -> compare(one.main, one.sub, other.main, other.sub));
+    for (int i = 0; i < runs.size(); i++) {
+      readers.add(new RunReader(runs.get(i), rows.slice(i * bufferBytes, bufferBytes)));
     }
     for (RunReader first = readers.poll(); first != null; first = readers.poll()) {
-      receiver.take(first.current);
-      if (first.next()) {
+      receiver.take(first.take());
+      if (first.left > 0) {
         readers.add(first);
       }
     }
   }
 
-  /// A sorted part of the file.
-  private record Run(long from, int count) {}
-
-  /// Reads a run one version at a time.
+  /// Reads a run one version at a time. `main` and `sub` are the revision of the next one.
   private final class RunReader {
-    private final DataInputStream in;
+    private final ByteBuffer buffer;
+    private long position; // in the file, of the first byte after the buffer
     private int left;
-    private Version current;
+    private long main;
+    private int sub;
 
-    /// Starts at the first version.
-    RunReader(Run run, int bufferBytes) throws IOException {
-      this.in = new DataInputStream(new BufferedInputStream(readFrom(run.from()), bufferBytes));
-      this.left = run.count() - 1;
-      this.current = read(in);
+    RunReader(Run run, ByteBuffer buffer) throws IOException {
+      this.buffer = buffer.limit(0);
+      this.position = run.from();
+      this.left = run.count();
+      readRevision();
     }
 
-    /// Moves to the next version; false at the end.
-    boolean next() throws IOException {
-      if (left == 0) {
-        return false;
+    /// Leaves the rest of the row's head in the buffer.
+    private void readRevision() throws IOException {
+      while (buffer.remaining() < HEAD_BYTES) {
+        readMore();
       }
+      main = buffer.getLong();
+      sub = buffer.getInt();
+    }
+
+    Version take() throws IOException {
+      byte[] key = new byte[buffer.getInt()];
+      byte[] record = new byte[buffer.getInt()];
+      fill(key);
+      fill(record);
       left--;
-      current = read(in);
-      return true;
+      if (left > 0) {
+        readRevision();
+      }
+      return Version.of(key, StoredRecord.parse(record));
     }
 
-    private static Version read(DataInputStream in) throws IOException {
-      in.skipNBytes(KEY_SIZE_AT); // the record has its revision, too
-      int keySize = in.readInt();
-      int recordSize = in.readInt();
-      byte[] key = in.readNBytes(keySize);
-      return Version.of(key, StoredRecord.parse(in.readNBytes(recordSize)));
+    private void fill(byte[] target) throws IOException {
+      for (int filled = 0; filled < target.length; ) {
+        if (!buffer.hasRemaining()) {
+          readMore();
+        }
+        int bytes = Math.min(buffer.remaining(), target.length - filled);
+        buffer.get(target, filled, bytes);
+        filled += bytes;
+      }
     }
-  }
 
-  private InputStream readFrom(long start) {
-    return new InputStream() {
-      private long position = start;
-
-      @Override
-      public int read() {
-        throw new UnsupportedOperationException("read only in large pieces");
+    private void readMore() throws IOException {
+      int bytes = file.read(buffer.compact(), position);
+      if (bytes < 0) {
+        throw new EOFException("the file with sorted versions ends too early");
       }
-
-      @Override
-      public int read(byte[] target, int offset, int length) throws IOException {
-        int read = file.read(ByteBuffer.wrap(target, offset, length), position);
-        position += Math.max(0, read);
-        return read;
-      }
-    };
+      position += bytes;
+      buffer.flip();
+    }
   }
 
   @Override
   public void close() {
     LargeFile.closeDeleted(file);
+    memory.close();
   }
 }

@@ -1,5 +1,6 @@
 package io.kvorum.mvcc.rocks;
 
+import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /// One version of a key, decoded in place (spec/mvcc.md §2.1, §2.2). It is a live record, or the
@@ -200,6 +201,11 @@ public final class StoredRecord {
   /// Copies the encoded record into `target`, beginning at `at`.
   public void copyTo(byte[] target, int at) {
     System.arraycopy(bytes, from, target, at, to - from);
+  }
+
+  /// Appends the encoded record to `target`.
+  public void copyTo(ByteBuffer target) {
+    target.put(bytes, from, to - from);
   }
 
   /// Where the value starts in [#bytes()]; it ends after [#valueSize()] bytes.

@@ -3,10 +3,12 @@ package io.kvorum.mvcc.checkpoint;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import com.sun.management.ThreadMXBean;
 import io.kvorum.mvcc.Revision;
 import io.kvorum.mvcc.checkpoint.StoreCheckpoint.Version;
 import io.kvorum.mvcc.rocks.StoredRecord;
 import java.io.IOException;
+import java.lang.management.ManagementFactory;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -68,6 +70,24 @@ class VersionSortTest {
                       && version.pair().value().size() == 3 * version.revision().main());
       assertThat(directory).isEmptyDirectory();
     }
+  }
+
+  @Test
+  void largeValuesInManyRuns_merged_onlyOneIsReadAtATime() throws Exception {
+    int valueBytes = 256 << 10;
+    ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
+    List<Long> allocatedBytes = new ArrayList<>();
+    try (VersionSort sort = new VersionSort(directory.resolve("spool"), valueBytes * 3 / 2)) {
+      for (int main = 65; main > 1; main--) { // one run each
+        sort.add(key(new Revision(main, 0)), record(main, 0, "v".repeat(valueBytes)));
+      }
+      sort.forEach(_ -> {}); // loads classes
+
+      allocatedBytes.add(threads.getCurrentThreadAllocatedBytes());
+      sort.forEach(_ -> allocatedBytes.add(threads.getCurrentThreadAllocatedBytes()));
+    }
+
+    assertThat(allocatedBytes.get(1) - allocatedBytes.get(0)).isLessThan(8L * valueBytes);
   }
 
   @Test
