@@ -152,6 +152,9 @@ public final class SnapshotCommand {
     if (!Files.exists(file)) {
       throw new Failure(FAILED, "stat " + name + ": no such file or directory");
     }
+    if (!Files.isRegularFile(file)) { // a backup is not read from its beginning to its end
+      throw new Failure(FAILED, name + " is not a regular file");
+    }
     return file;
   }
 
