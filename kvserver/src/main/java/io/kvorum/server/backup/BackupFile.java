@@ -271,6 +271,12 @@ public final class BackupFile implements AutoCloseable {
     return alarms;
   }
 
+  /// Takes the pages that were read so far out of the resident memory of the process. They can
+  /// still be read.
+  void unload() {
+    database.content().unload();
+  }
+
   /// Must be called after the last reader has finished.
   @Override
   public void close() {
