@@ -5,12 +5,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kvorum.client.Client;
 import io.kvorum.client.ClientException;
 import io.kvorum.client.Get;
+import io.kvorum.client.Put;
 import io.kvorum.client.WatchListener;
 import io.kvorum.client.WatchSpec;
 import io.kvorum.proto.etcd.LeaseStatus;
 import io.kvorum.proto.mvcc.Event;
 import io.kvorum.proto.mvcc.KeyValue;
+import io.kvorum.testkit.Authority;
+import io.kvorum.testkit.CertificateFiles;
 import io.kvorum.testkit.EtcdPrograms;
+import io.kvorum.testkit.Ports;
 import io.kvorum.testkit.ServerKind;
 import io.kvorum.testkit.ServerProcess;
 import io.kvorum.testkit.proxy.TcpProxy;
@@ -179,6 +183,89 @@ class MirrorTest {
     var _ = atCopy.kv().delete("c").join();
     var _ = MirrorProcess.start(directory, flags[0], flags[1], restored).awaitFollowing().stop();
     assertThat(keys(atCopy)).containsExactly("a", "d");
+  }
+
+  @Test
+  void backupOfTheSource_restoredAndThenFollowed_keepsTheWholeHistory() throws Exception {
+    var _ = atSource.kv().put(MirroredLoad.NEW_KEYS + "a", "1").join();
+    long saved =
+        atSource.kv().put(MirroredLoad.NEW_KEYS + "a", "2").join().getHeader().getRevision();
+    restoreCopyFromSource();
+    var _ = atSource.kv().delete(MirroredLoad.NEW_KEYS + "a").join();
+    var _ = atSource.kv().put(MirroredLoad.NEW_KEYS + "a", "3").join();
+
+    MirrorProcess mirror =
+        MirrorProcess.start(
+                directory,
+                "--from=" + source.endpoint(),
+                "--endpoints=" + copy.endpoint(),
+                "--from-revision=" + saved)
+            .awaitFollowing();
+    var _ = atSource.kv().put(MirroredLoad.LAST_KEY, "").join();
+    var _ = mirror.stop();
+
+    assertThat(history(atCopy).get(MirroredLoad.NEW_KEYS + "a"))
+        .containsExactly("PUT 1", "PUT 2", "DELETE ", "PUT 3");
+    assertThat(pairs(atCopy, saved - 1)).isEqualTo(pairs(atSource, saved - 1));
+  }
+
+  private void restoreCopyFromSource() throws Exception {
+    Path file = directory.resolve("backup.db");
+    var _ =
+        ExternalProgram.kvorumCtl(directory)
+            .succeed("--endpoints=" + source.endpoint(), "snapshot", "save", file.toString());
+    Path restored = Files.createDirectory(directory.resolve("restored"));
+    List<String> restore = ServerKind.restore();
+    restore.addAll(List.of(file.toString(), "--data-dir=" + restored.resolve("default.etcd")));
+    assertThat(new ProcessBuilder(restore).inheritIO().start().waitFor()).isZero();
+    atCopy.close();
+    copy.close();
+    copy = ServerProcess.kvorum(restored);
+    atCopy = Client.of(copy.endpoint());
+  }
+
+  @Test
+  void sourceWithTlsAndUsers_mirroredByAUserWhoOnlyReadsThePrefix_isCopied() throws Exception {
+    CertificateFiles files =
+        new Authority("source").issueTo(directory.resolve("certificates"), "n1", "127.0.0.1");
+    String plain = "http://127.0.0.1:" + Ports.free();
+    Path own = Files.createDirectory(directory.resolve("secured"));
+    try (ServerProcess secured =
+            ServerProcess.encrypted(own, files, List.of(plain), "--bcrypt-cost=4");
+        Client writer =
+            Client.builder(plain).credentials("root", "secret").sendSecretsUnencrypted().build()) {
+      ExternalProgram ctl = ExternalProgram.kvorumCtl(directory).with("ETCDCTL_ENDPOINTS", plain);
+      for (String command :
+          List.of(
+              "user add root:secret",
+              "user add bob:builder",
+              "role add reader",
+              "role grant-permission reader read team/ --prefix",
+              "user grant-role bob reader",
+              "auth enable")) {
+        var _ = ctl.succeed(command.split(" "));
+      }
+      var _ = writer.kv().put("team/before", "1").join();
+
+      MirrorProcess mirror =
+          MirrorProcess.start(
+                  directory,
+                  "--from=https://" + secured.endpoint(),
+                  "--from-cacert=" + files.authorities(),
+                  "--from-cert=" + files.certificate(),
+                  "--from-key=" + files.key(),
+                  "--from-user=bob:builder",
+                  "--prefix=team/",
+                  "--endpoints=" + copy.endpoint())
+              .awaitFollowing();
+      long lease = writer.lease().grant(Duration.ofMinutes(30)).join().getID();
+      var _ = writer.kv().put(Put.of("team/after", "2").lease(lease)).join();
+      var _ = writer.kv().put("secret", "3").join();
+      var _ = mirror.stop();
+
+      assertThat(pairs(atCopy, 0))
+          .isEqualTo(Map.of("team/before", "1 0", "team/after", "2 " + Long.toHexString(lease)));
+    }
   }
 
   @Test

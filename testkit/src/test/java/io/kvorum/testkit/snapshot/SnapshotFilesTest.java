@@ -3,16 +3,26 @@ package io.kvorum.testkit.snapshot;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.kvorum.client.Client;
 import io.kvorum.testkit.EtcdPrograms;
 import io.kvorum.testkit.Seeds;
 import io.kvorum.testkit.ServerKind;
 import io.kvorum.testkit.ServerProcess;
 import java.io.IOException;
+import java.io.OutputStream;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -25,6 +35,7 @@ import org.junit.jupiter.api.io.TempDir;
 class SnapshotFilesTest {
   private static final int CHANGES = Integer.getInteger("kvorum.changes", 20_000);
   private static final int REQUESTS = 10_000;
+  private static final Pattern BLOB = Pattern.compile("\"blob\":\"([^\"]*)\"");
 
   @TempDir private Path directory;
 
@@ -63,6 +74,31 @@ class SnapshotFilesTest {
         }
       }
     }
+  }
+
+  @Test
+  void backup_fetchedInJson_isRestored() throws Exception {
+    Path file = directory.resolve("backup.db");
+    try (ServerProcess kvorum = ServerProcess.kvorum(directory);
+        Client client = Client.of(kvorum.endpoint());
+        HttpClient http = HttpClient.newHttpClient();
+        OutputStream out = Files.newOutputStream(file)) {
+      var _ =
+          client.kv().put("large", "v".repeat(1_200_000)).join(); // more than the server buffers
+      HttpRequest request =
+          HttpRequest.newBuilder(URI.create(kvorum.plainUrl() + "/v3/maintenance/snapshot"))
+              .POST(BodyPublishers.ofString("{}"))
+              .build();
+
+      Matcher blobs = BLOB.matcher(http.send(request, BodyHandlers.ofString()).body());
+      while (blobs.find()) {
+        out.write(Base64.getDecoder().decode(blobs.group(1)));
+      }
+    }
+
+    List<String> restore = ServerKind.restore();
+    restore.addAll(List.of(file.toString(), "--data-dir=" + directory.resolve("restored")));
+    assertThat(run(restore)).contains("at revision 2");
   }
 
   /// Runs one of etcd's programs, and returns its output.
