@@ -51,8 +51,16 @@ public final class Backups {
           "then until the first read, s");
 
   private final Keys keys;
+  private final History history;
   private final List<Side> sides = new ArrayList<>();
   private final List<String> lines = new ArrayList<>();
+
+  /// What the stores have of their history.
+  private enum History {
+    KEPT,
+    /// Compacted before each round. Kvorum then has to sort its keys by revision.
+    COMPACTED
+  }
 
   /// One of the two systems.
   ///
@@ -70,7 +78,8 @@ public final class Backups {
     }
   }
 
-  private Backups(int keys, Path directory) throws IOException {
+  private Backups(int keys, History history, Path directory) throws IOException {
+    this.history = history;
     this.keys = Keys.of(keys);
     add(ServerKind.KVORUM, ServerKind.restore(), directory);
     add(ServerKind.ETCD, List.of(program("etcdutl"), "snapshot", "restore"), directory);
@@ -78,13 +87,18 @@ public final class Backups {
 
   /// Runs the benchmark, and appends its table to the results file.
   ///
-  /// @param arguments the number of keys in thousands, and the number of rounds
+  /// @param arguments the number of keys in thousands, the number of rounds, and `kept` or
+  ///   `compacted` for the history
   public static void main(String[] arguments) throws IOException, InterruptedException {
     int thousands = arguments.length > 0 ? Integer.parseInt(arguments[0]) : 1000;
     int rounds = arguments.length > 1 ? Integer.parseInt(arguments[1]) : 3;
+    History history =
+        arguments.length > 2
+            ? History.valueOf(arguments[2].toUpperCase(Locale.ROOT))
+            : History.KEPT;
     Path directory = Files.createTempDirectory("backups");
     System.out.println("members live in " + directory);
-    new Backups(1000 * thousands, directory).run(rounds);
+    new Backups(1000 * thousands, history, directory).run(rounds);
     Directories.delete(directory); // after a failure it is kept for analysis
     System.exit(0);
   }
@@ -108,9 +122,11 @@ public final class Backups {
 
   private void run(int rounds) throws IOException, InterruptedException {
     say("");
-    say("## `benchmarks/run backups %d %d`".formatted(keys.count() / 1000, rounds));
+    say(
+        "## `benchmarks/run backups %d %d %s`"
+            .formatted(keys.count() / 1000, rounds, history.name().toLowerCase(Locale.ROOT)));
     say("");
-    say(Provenance.line() + ". Keys of 40 B with values of 256 B.");
+    say(Provenance.line() + ". Keys of 40 B with values of 256 B, written in scattered order.");
     say("");
     say("| round | server | " + String.join(" | ", FIGURES) + " |");
     say("|---|---|" + "---|".repeat(FIGURES.size()));
@@ -118,6 +134,7 @@ public final class Backups {
       for (Side side : sides) {
         side.group().start(side.group().members());
         new BulkWriter(side.kind().name(), endpoint(side), VALUES)
+            .scattering()
             .write(keys, keys.count(), PUTS_PER_TXN);
         double _ = p99OfPuts(side); // a new process is slow at first
       }
@@ -165,6 +182,10 @@ public final class Backups {
   }
 
   private List<Double> measure(Side side) throws IOException, InterruptedException {
+    if (history == History.COMPACTED) {
+      Chores.compact(side.group().member(0));
+      double _ = p99OfPuts(side); // the store deletes its files meanwhile
+    }
     long pid = side.group().member(0).running().pid();
     ProcessCost.resetPeak(pid);
     long before = ProcessCost.of(pid).residentBytes();

@@ -1,5 +1,6 @@
 package io.kvorum.benchmarks.compare;
 
+import io.kvorum.benchmarks.cluster.Chores;
 import io.kvorum.benchmarks.cluster.GroupMember;
 import io.kvorum.benchmarks.cluster.MemberGroup;
 import io.kvorum.benchmarks.load.Access;

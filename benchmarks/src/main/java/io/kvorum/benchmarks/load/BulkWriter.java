@@ -26,6 +26,7 @@ import org.jspecify.annotations.Nullable;
 /// progress.
 public final class BulkWriter {
   private static final int CONNECTIONS = 4;
+  private static final long LARGE_PRIME = 2_654_435_761L;
   private static final int PUTS_UNDER_WAY = 1024;
   private static final Executor LATER =
       CompletableFuture.delayedExecutor(50, TimeUnit.MILLISECONDS);
@@ -39,6 +40,8 @@ public final class BulkWriter {
   private final Semaphore room = new Semaphore(PUTS_UNDER_WAY);
   private final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
 
+  private long stride = 1;
+
   /// Creates a writer.
   ///
   /// @param label the beginning of each line that it prints
@@ -46,6 +49,13 @@ public final class BulkWriter {
     this.label = label;
     this.endpoint = endpoint;
     this.values = values;
+  }
+
+  /// Makes this writer jump between the keys, so that the order of their revisions is not that of
+  /// their names. It still reaches each key once per turn.
+  public BulkWriter scattering() {
+    stride = LARGE_PRIME;
+    return this;
   }
 
   /// Writes the keys in turn until `puts` values are written, with `putsPerTxn` in each
@@ -105,7 +115,7 @@ public final class BulkWriter {
 
   private PutRequest put(Keys keys, int number) {
     return PutRequest.newBuilder()
-        .setKey(keys.key(number % keys.count()))
+        .setKey(keys.key(number * stride % keys.count()))
         .setValue(values.next(random))
         .build();
   }

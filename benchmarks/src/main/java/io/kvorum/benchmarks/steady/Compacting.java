@@ -1,7 +1,7 @@
 package io.kvorum.benchmarks.steady;
 
 import io.kvorum.benchmarks.Median;
-import io.kvorum.benchmarks.compare.Chores;
+import io.kvorum.benchmarks.cluster.Chores;
 import io.kvorum.benchmarks.load.LoadResult;
 import io.kvorum.benchmarks.load.PutLoad;
 import java.io.IOException;

@@ -1,8 +1,8 @@
 package io.kvorum.benchmarks.steady;
 
+import io.kvorum.benchmarks.cluster.Chores;
 import io.kvorum.benchmarks.cluster.GroupMember;
 import io.kvorum.benchmarks.cluster.MemberGroup;
-import io.kvorum.benchmarks.compare.Chores;
 import io.kvorum.benchmarks.load.BulkWriter;
 import io.kvorum.benchmarks.load.Keys;
 import io.kvorum.benchmarks.load.LoadGenerator;

@@ -1,11 +1,10 @@
-package io.kvorum.benchmarks.compare;
+package io.kvorum.benchmarks.cluster;
 
 import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.netty.NettyChannelBuilder;
-import io.kvorum.benchmarks.cluster.GroupMember;
 import io.kvorum.proto.etcd.CompactionRequest;
 import io.kvorum.proto.etcd.KVGrpc;
 import io.kvorum.proto.etcd.KVGrpc.KVBlockingStub;
