@@ -5,6 +5,7 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.EventLoopGroup;
 import io.netty.handler.codec.ByteToMessageDecoder;
+import io.netty.util.concurrent.Future;
 import java.util.List;
 
 /// Moves an encrypted connection from the event loop that has made its handshake to one that serves
@@ -33,18 +34,17 @@ final class HandOver extends ByteToMessageDecoder {
     if (!channel.isOpen()) {
       return;
     }
-    var _ =
-        serving
-            .register(channel)
-            .addListener(
-                done -> {
-                  if (done.isSuccess()) {
-                    channel.pipeline().remove(this);
-                  } else {
-                    // It was closed between the loops. Netty only removes the handlers, and so
-                    // frees the native memory of TLS, after this event.
-                    channel.pipeline().fireChannelUnregistered();
-                  }
-                });
+    // The listener comes first, because this thread may stand still while the new loop reads.
+    var _ = serving.register(channel.newPromise().addListener(done -> arrive(channel, done)));
+  }
+
+  private void arrive(Channel channel, Future<?> registration) {
+    if (registration.isSuccess()) {
+      channel.pipeline().remove(this);
+    } else {
+      // It was closed between the loops. Netty only removes the handlers, and so frees the native
+      // memory of TLS, after this event.
+      channel.pipeline().fireChannelUnregistered();
+    }
   }
 }
