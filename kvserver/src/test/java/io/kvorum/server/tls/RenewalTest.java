@@ -31,11 +31,17 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.provider.EnumSource;
 
-/// Certificate files that change while connections are open (decision 27).
+/// Certificate files that change while connections are open (decision 27). The other end never
+/// closes a connection by itself.
+@ParameterizedClass
+@EnumSource(Tls.Side.class)
 class RenewalTest {
   private static final long PATIENCE_SECONDS = 60;
 
+  private final Tls.Side side;
   @TempDir Path directory;
   private final EventLoopGroup group =
       new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
@@ -46,6 +52,10 @@ class RenewalTest {
   private TlsConfig.KeyPair server;
   private Tls tls;
   private InetSocketAddress address;
+
+  RenewalTest(Tls.Side side) {
+    this.side = side;
+  }
 
   @BeforeEach
   void listen() throws Exception {
@@ -59,7 +69,7 @@ class RenewalTest {
     TlsConfig usual = old.configOf(server, false);
     tls =
         Tls.start(
-            Tls.Side.CLIENT,
+            side,
             new TlsConfig(
                 usual.presented(),
                 usual.presentedWhenDialling(),

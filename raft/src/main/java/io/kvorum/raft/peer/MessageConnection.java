@@ -6,6 +6,7 @@ import io.kvorum.raft.RaftMessage.SnapshotOffer;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.peer.WireCodec.Decoded;
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
@@ -41,6 +42,8 @@ final class MessageConnection extends ChannelInboundHandlerAdapter {
   private boolean hasReceived;
   private @Nullable PeerLink sender; // null while this member sends nothing over the connection
   private Iterator<Envelope> parts = Collections.emptyIterator(); // of a message that is being sent
+  private boolean hasSaidGoodbye;
+  private boolean hasHeardGoodbye;
   private boolean hasEnded;
 
   /// @param dialled where this member has connected to; empty if the peer has opened the connection
@@ -74,12 +77,17 @@ final class MessageConnection extends ChannelInboundHandlerAdapter {
 
   /// Whether this member may send over the connection.
   boolean isWritable() {
-    return !hasEnded && (dialled.isPresent() || isTwoWay);
+    return !hasEnded && !hasSaidGoodbye && (dialled.isPresent() || isTwoWay);
   }
 
   /// Whether a message of the peer has arrived.
   boolean hasReceived() {
     return hasReceived;
+  }
+
+  /// Whether the peer has agreed to end the connection, so that another one should follow at once.
+  boolean hasHeardGoodbye() {
+    return hasHeardGoodbye;
   }
 
   /// Tells `link` from now on when there is room for its messages, and when the connection ends.
@@ -93,7 +101,7 @@ final class MessageConnection extends ChannelInboundHandlerAdapter {
   long write(OutgoingQueue queue) throws IOException {
     long written = 0;
     ByteBuf batch = null;
-    while (channel.isWritable()) {
+    while (channel.isWritable() && !hasSaidGoodbye) {
       Envelope next = next(queue);
       if (next == null) {
         break;
@@ -152,16 +160,19 @@ final class MessageConnection extends ChannelInboundHandlerAdapter {
 
   @Override
   public void channelRead(ChannelHandlerContext context, Object message) {
-    if (hasEnded) {
+    if (hasEnded || hasHeardGoodbye) {
       return;
     }
     if (message instanceof FrameDecoder.BadFrame bad) {
       refuse(bad.reason());
     } else if (message instanceof byte[] frame) {
       receivedBytes += FrameDecoder.LENGTH_BYTES + frame.length;
-      if (dialled.isEmpty() || isTwoWay) {
+      Decoded said = WireCodec.decode(frame);
+      if (said instanceof Decoded.Goodbye) { // does not mean that the peer begins to send here
+        take(said);
+      } else if (dialled.isEmpty() || isTwoWay) {
         noteFirst();
-        receive(frame);
+        receive(said);
       } else {
         ignore();
       }
@@ -184,8 +195,7 @@ final class MessageConnection extends ChannelInboundHandlerAdapter {
     links.listener().droppedIncoming(peer);
   }
 
-  private void receive(byte[] frame) {
-    Decoded said = WireCodec.decode(frame);
+  private void receive(Decoded said) {
     if (said instanceof Decoded.Part(var totalBytes, var content)) {
       if (!assembly.fits(totalBytes, content)) {
         refuse("member %s sent a part of %d bytes".formatted(peer, totalBytes));
@@ -223,6 +233,7 @@ final class MessageConnection extends ChannelInboundHandlerAdapter {
           links.invited(from);
         }
       }
+      case Decoded.Goodbye() -> answerGoodbye();
       case Decoded.Part _ -> refuse("member %s sent parts of a part".formatted(peer));
       case Decoded.Unknown() -> links.listener().droppedIncoming(peer);
       case Decoded.Malformed(var reason) ->
@@ -246,6 +257,39 @@ final class MessageConnection extends ChannelInboundHandlerAdapter {
       links.listener().droppedIncoming(peer);
     }
     return isAddressed;
+  }
+
+  @Override
+  public void userEventTriggered(ChannelHandlerContext context, Object event) {
+    if (event == PeerEncryption.Notice.CLOSING) {
+      sayGoodbye();
+    } else {
+      context.fireUserEventTriggered(event);
+    }
+  }
+
+  /// Writes the rest of a long message, and then the last one.
+  private void sayGoodbye() {
+    if (!hasSaidGoodbye) {
+      hasSaidGoodbye = true;
+      parts.forEachRemaining(this::writeAlone);
+      writeAlone(WireCodec.encodeGoodbye(links.self().member(), peer));
+      channel.flush();
+    }
+  }
+
+  private void writeAlone(Envelope message) {
+    byte[] bytes = message.toByteArray();
+    var _ = channel.write(channel.alloc().directBuffer().writeInt(bytes.length).writeBytes(bytes));
+  }
+
+  private void answerGoodbye() {
+    hasHeardGoodbye = true;
+    sayGoodbye();
+    var _ =
+        channel
+            .writeAndFlush(Unpooled.EMPTY_BUFFER)
+            .addListener(_ -> end("both members have said goodbye"));
   }
 
   @Override

@@ -5,6 +5,8 @@ import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.peer.PeerListener.Direction;
 import java.io.IOException;
 import java.util.List;
+import java.util.concurrent.ScheduledFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -14,9 +16,9 @@ import org.slf4j.LoggerFactory;
 /// the peer cannot be connected to, the link uses the connection that the peer has opened, for as
 /// long as that one lives.
 ///
-/// A message is sent at most once: when a connection ends, the messages that wait for it are
-/// dropped. Owned by the event loop. Any thread may call [#send], which uses only the queue and the
-/// flags.
+/// A message is sent at most once. When a connection breaks, the messages that wait for it are
+/// dropped. When it ends with a goodbye, they wait a while for the next one (decision 8). Owned by
+/// the event loop. Any thread may call [#send], which uses only the queue and the flags.
 final class PeerLink {
   private static final Logger LOG = LoggerFactory.getLogger(PeerLink.class);
 
@@ -29,10 +31,12 @@ final class PeerLink {
   private final AtomicBoolean isDrainScheduled = new AtomicBoolean();
   private final AtomicBoolean isReportedUnreachable = new AtomicBoolean();
 
-  private volatile boolean isConnected;
+  /// Whether there is a connection, or the next one is awaited after a goodbye.
+  private volatile boolean takesMessages;
 
   private @Nullable MessageConnection connection; // null unless connected
   private @Nullable MessageConnection theirs; // the newest one that the peer has opened
+  private @Nullable ScheduledFuture<?> patience; // ends the wait after a goodbye
   private boolean isClosed;
 
   PeerLink(PeerLinks links, MemberId peer, Backoff backoff) {
@@ -53,7 +57,7 @@ final class PeerLink {
   ///
   /// @return false if it was dropped
   boolean send(Envelope envelope) {
-    if (!isConnected) {
+    if (!takesMessages) {
       drop();
       return false;
     }
@@ -72,7 +76,7 @@ final class PeerLink {
       drop();
       return false;
     }
-    if (!isConnected || !queue.offer(message)) {
+    if (!takesMessages || !queue.offer(message)) {
       drop();
       return false;
     }
@@ -147,7 +151,7 @@ final class PeerLink {
   /// The peer has just connected to this member, so it is running. The next attempt to connect to
   /// it is made at once.
   void appeared() {
-    if (!isConnected) {
+    if (!isConnected()) {
       dialler.hurry();
     }
   }
@@ -155,7 +159,7 @@ final class PeerLink {
   /// The peer uses the connection that it has opened, so this member may use it, too.
   void offered(MessageConnection open) {
     theirs = open;
-    if (!isConnected && dialler.hasFailed() && fallsBack()) {
+    if (!isConnected() && dialler.hasFailed() && fallsBack()) {
       dialler.rest();
     }
   }
@@ -175,34 +179,52 @@ final class PeerLink {
 
   /// This member has connected to the peer.
   void use(MessageConnection open) {
-    queue.clear(); // a late sender may have queued a message for the connection before
+    if (patience != null) {
+      patience.cancel(false);
+    }
+    if (!takesMessages) {
+      queue.clear(); // a late sender may have queued a message for the connection before
+    }
     isReportedUnreachable.set(false);
     connection = open;
     open.carry(this);
-    isConnected = true;
+    takesMessages = true;
     links.listener().connected(peer, Direction.OUTGOING);
     pings.begin();
+    wake();
   }
 
   /// The connection that this link uses has ended.
   void ended(MessageConnection ending, String reason) {
     connection = null;
-    isConnected = false;
     pings.end();
-    queue.clear();
+    if (ending.hasHeardGoodbye() && !isClosed) {
+      long millis = links.sockets().limits().handshake().toMillis();
+      patience = links.sockets().loop().schedule(this::giveUp, millis, TimeUnit.MILLISECONDS);
+    } else {
+      giveUp();
+    }
     LOG.atInfo()
         .addKeyValue("peer", peer)
         .addKeyValue("reason", reason)
         .log("connection to peer ended");
     links.listener().disconnected(peer, Direction.OUTGOING);
     if (!isClosed) {
-      reportUnreachable();
       dialler.lost(ending);
     }
   }
 
+  /// Drops the messages that wait, and all others until there is a new connection.
+  private void giveUp() {
+    takesMessages = false;
+    queue.clear();
+    if (!isClosed) {
+      reportUnreachable();
+    }
+  }
+
   boolean isConnected() {
-    return isConnected;
+    return connection != null;
   }
 
   void close() {

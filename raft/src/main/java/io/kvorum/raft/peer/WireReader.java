@@ -52,6 +52,9 @@ final class WireReader {
       if (wire.hasSnapshotInvitation()) {
         return new Decoded.Invited(from, to);
       }
+      if (wire.hasGoodbye()) {
+        return new Decoded.Goodbye();
+      }
       if (wire.hasPart()) {
         return new Decoded.Part(wire.getPart().getTotalBytes(), wire.getPart().getContent());
       }
@@ -133,6 +136,7 @@ final class WireReader {
           PING,
           PONG,
           SNAPSHOT_INVITATION,
+          GOODBYE,
           PART,
           MESSAGE_NOT_SET ->
           throw new UnknownKind();

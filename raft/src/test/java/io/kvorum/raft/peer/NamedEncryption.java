@@ -9,7 +9,9 @@ import io.netty.channel.ChannelPromise;
 import io.netty.util.AttributeKey;
 import java.util.List;
 import java.util.Map;
+import java.util.Queue;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 
@@ -26,6 +28,9 @@ final class NamedEncryption implements PeerEncryption {
   /// The encrypted connections that this member has accepted.
   final AtomicInteger accepted = new AtomicInteger();
 
+  /// All encrypted connections of this member so far.
+  final Queue<Channel> channels = new ConcurrentLinkedQueue<>();
+
   private final MemberId name;
 
   /// @param name the member that this one presents itself as
@@ -36,6 +41,7 @@ final class NamedEncryption implements PeerEncryption {
   @Override
   public void accept(Channel channel) {
     accepted.incrementAndGet();
+    channels.add(channel);
     channel.pipeline().addLast(new Flipping());
   }
 
@@ -43,6 +49,7 @@ final class NamedEncryption implements PeerEncryption {
   public Consumer<Channel> dial(PeerAddress address) {
     return channel -> {
       channel.attr(NAME).set(name);
+      channels.add(channel);
       channel.pipeline().addLast(new Flipping());
     };
   }

@@ -111,6 +111,7 @@ class CertificateRenewalTest {
         clients.finish(), ROUNDS, slowest.toMillis());
     for (Member member : cluster.members()) {
       OperatorWords.assertIn(member.place().output());
+      assertThat(lines(member, "both members have said goodbye")).isPositive();
     }
   }
 
