@@ -113,47 +113,33 @@ public final class WireCodec {
   /// Encodes a note.
   static io.kvorum.proto.peer.Envelope encodeNote(MemberId from, MemberId to, ByteString note) {
     Invariant.check(note.size() <= NOTE_BYTES, "a note of %d bytes is too long", note.size());
-    return io.kvorum.proto.peer.Envelope.newBuilder()
-        .setFrom(from.value())
-        .setTo(to.value())
-        .setNote(note)
-        .build();
+    return addressed(from, to).setNote(note).build();
   }
 
   /// Encodes a ping.
   static io.kvorum.proto.peer.Envelope encodePing(MemberId from, MemberId to, long number) {
-    return io.kvorum.proto.peer.Envelope.newBuilder()
-        .setFrom(from.value())
-        .setTo(to.value())
-        .setPing(Ping.newBuilder().setNumber(number))
-        .build();
+    return addressed(from, to).setPing(Ping.newBuilder().setNumber(number)).build();
   }
 
   /// Encodes the answer to a ping.
   static io.kvorum.proto.peer.Envelope encodePong(MemberId from, MemberId to, long number) {
-    return io.kvorum.proto.peer.Envelope.newBuilder()
-        .setFrom(from.value())
-        .setTo(to.value())
-        .setPong(Pong.newBuilder().setNumber(number))
-        .build();
+    return addressed(from, to).setPong(Pong.newBuilder().setNumber(number)).build();
   }
 
   /// Encodes the request to open a connection for a snapshot.
   static io.kvorum.proto.peer.Envelope encodeInvitation(MemberId from, MemberId to) {
-    return io.kvorum.proto.peer.Envelope.newBuilder()
-        .setFrom(from.value())
-        .setTo(to.value())
+    return addressed(from, to)
         .setSnapshotInvitation(SnapshotInvitation.getDefaultInstance())
         .build();
   }
 
   /// Encodes the last message on a connection.
   static io.kvorum.proto.peer.Envelope encodeGoodbye(MemberId from, MemberId to) {
-    return io.kvorum.proto.peer.Envelope.newBuilder()
-        .setFrom(from.value())
-        .setTo(to.value())
-        .setGoodbye(Goodbye.getDefaultInstance())
-        .build();
+    return addressed(from, to).setGoodbye(Goodbye.getDefaultInstance()).build();
+  }
+
+  private static io.kvorum.proto.peer.Envelope.Builder addressed(MemberId from, MemberId to) {
+    return io.kvorum.proto.peer.Envelope.newBuilder().setFrom(from.value()).setTo(to.value());
   }
 
   /// Splits a message that is longer than a frame into parts of `partBytes`.
