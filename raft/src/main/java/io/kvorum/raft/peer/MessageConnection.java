@@ -11,6 +11,7 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.Collections;
 import java.util.Iterator;
 import java.util.Optional;
@@ -98,7 +99,7 @@ final class MessageConnection extends ChannelInboundHandlerAdapter {
   /// Writes queued messages as far as the water mark allows, and flushes once.
   ///
   /// @return bytes written; 0 if there was nothing to write, or no room
-  long write(OutgoingQueue queue) throws IOException {
+  long write(OutgoingQueue queue) {
     long written = 0;
     ByteBuf batch = null;
     while (channel.isWritable() && !hasSaidGoodbye) {
@@ -141,13 +142,17 @@ final class MessageConnection extends ChannelInboundHandlerAdapter {
     return parts.next();
   }
 
-  private static void put(Envelope message, ByteBuf batch) throws IOException {
+  private static void put(Envelope message, ByteBuf batch) {
     int size = message.getSerializedSize();
     batch.writeInt(size);
     CodedOutputStream out =
         CodedOutputStream.newInstance(batch.nioBuffer(batch.writerIndex(), size));
-    message.writeTo(out);
-    out.flush();
+    try {
+      message.writeTo(out);
+      out.flush();
+    } catch (IOException e) { // the buffer has room for exactly this message
+      throw new UncheckedIOException(e);
+    }
     batch.writerIndex(batch.writerIndex() + size);
   }
 
@@ -279,8 +284,10 @@ final class MessageConnection extends ChannelInboundHandlerAdapter {
   }
 
   private void writeAlone(Envelope message) {
-    byte[] bytes = message.toByteArray();
-    var _ = channel.write(channel.alloc().directBuffer().writeInt(bytes.length).writeBytes(bytes));
+    ByteBuf frame =
+        channel.alloc().directBuffer(FrameDecoder.LENGTH_BYTES + message.getSerializedSize());
+    put(message, frame);
+    var _ = channel.write(frame);
   }
 
   private void answerGoodbye() {

@@ -3,7 +3,6 @@ package io.kvorum.raft.peer;
 import io.kvorum.raft.Envelope;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.peer.PeerListener.Direction;
-import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
@@ -131,7 +130,7 @@ final class PeerLink {
       if (queue.messages() == 0) {
         isReportedUnreachable.set(false);
       }
-    } catch (IOException | RuntimeException e) {
+    } catch (RuntimeException e) {
       open.end("a message could not be encoded");
       links.listener().failed(e);
     }
