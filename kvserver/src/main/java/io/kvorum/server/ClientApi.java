@@ -21,6 +21,7 @@ import io.kvorum.server.grpc.AuthService;
 import io.kvorum.server.grpc.Authenticator;
 import io.kvorum.server.grpc.ClusterService;
 import io.kvorum.server.grpc.Compactions;
+import io.kvorum.server.grpc.FairLessor;
 import io.kvorum.server.grpc.KvService;
 import io.kvorum.server.grpc.LeaseService;
 import io.kvorum.server.grpc.MaintenanceService;
@@ -37,17 +38,21 @@ import io.kvorum.server.grpc.call.MemberStanding;
 import io.kvorum.server.grpc.call.ReadBudget;
 import io.kvorum.server.grpc.call.ResponseHeaders;
 import io.kvorum.server.grpc.call.StorageQuota;
+import io.kvorum.server.grpc.call.WriteAdmission;
+import io.kvorum.server.grpc.call.WriteAuthorization;
 import io.kvorum.server.grpc.call.Writes;
 import io.kvorum.server.grpc.lock.CallerStores;
 import io.kvorum.server.grpc.lock.ElectionService;
 import io.kvorum.server.grpc.lock.LockService;
 import io.kvorum.server.grpc.range.KvReads;
 import io.kvorum.server.grpc.range.LargeReads;
+import io.kvorum.server.grpc.range.LeaseKeyReads;
 import io.kvorum.server.grpc.range.PairBuffers;
 import io.kvorum.server.grpc.range.RangeStreams;
 import io.kvorum.server.grpc.watch.ProgressTimers;
 import io.kvorum.server.grpc.watch.WatchService;
 import io.kvorum.server.observe.ServerMetrics;
+import io.kvorum.server.propose.Proposals;
 import io.kvorum.server.transport.ListenPoint;
 import java.io.IOException;
 import java.time.Instant;
@@ -133,12 +138,6 @@ final class ClientApi {
   ListenPoint.GrpcCalls bind(
       WatchHub watches, Runnable defragmentation, Optional<CallTraces> traces) throws StartFailure {
     MemberConfig.Logins logins = config.requests().logins();
-    Writes.Commands commands = metrics.requests().around(replica.proposals()::submit);
-    List<ServerInterceptor> interceptors = new ArrayList<>();
-    if (traces.isPresent()) {
-      commands = traces.get().around(commands);
-      interceptors.add(traces.get()); // the first one, so that refused calls are traced, too
-    }
     Optional<SignedTokens> signed = signedTokens(logins.tokens());
     ConfirmedReads reads =
         new ConfirmedReads(
@@ -148,8 +147,13 @@ final class ClientApi {
             store,
             signed.<Tokens>map(tokens -> tokens).orElse(replica.applier().tokens()),
             logins.acceptsCertificates(),
-            reads,
-            threads.ranges());
+            reads);
+    Writes.Commands commands = metrics.requests().around(admitted(access));
+    List<ServerInterceptor> interceptors = new ArrayList<>();
+    if (traces.isPresent()) {
+      commands = traces.get().around(commands);
+      interceptors.add(traces.get()); // the first one, so that refused calls are traced, too
+    }
     ClientServices services =
         new ClientServices(
             config.requests().sizes(),
@@ -160,8 +164,9 @@ final class ClientApi {
             threads.nanoClock());
     Writes writes = new Writes(commands, quota, headers, threads.loops(), replica.self(), access);
     interceptors.add(services.portGate());
-    KvService keys = keys(access, writes, reads);
-    LeaseService leases = leases(access, writes);
+    LargeReads large = new LargeReads(access, threads.reads(), budget, new PairBuffers());
+    KvService keys = keys(access, writes, reads, large);
+    LeaseService leases = leases(access, writes, large);
     CallerStores stores =
         new CallerStores(List.of(keys, leases), writes, watches, access, threads.loops());
     return new ListenPoint.GrpcCalls(
@@ -187,7 +192,20 @@ final class ClientApi {
                         new Passwords(threads.passwords(), logins.bcryptCost()),
                         signed)))),
         interceptors,
-        List.of(ClientServices.resets(), metrics.messageSizes()));
+        List.of(ClientServices.resets(), metrics.messageSizes()),
+        services::decoding);
+  }
+
+  /// Returns the way into the log for the commands of clients: authorization, then fair admission.
+  private Writes.Commands admitted(AccessControl access) {
+    Proposals proposals = replica.proposals();
+    return new WriteAuthorization(
+        new WriteAdmission(
+            proposals::submit, config.consensus().requestTimeout(), threads.nanoClock()),
+        access,
+        replica.reads()::whenReady,
+        (requester, command) ->
+            !replica.clusterState().alarms().isEmpty() || proposals.isTooLarge(requester, command));
   }
 
   private static Optional<SignedTokens> signedTokens(TokenKind kind) throws StartFailure {
@@ -200,21 +218,21 @@ final class ClientApi {
     }
   }
 
-  private KvService keys(AccessControl access, Writes writes, ConfirmedReads confirmed) {
+  private KvService keys(
+      AccessControl access, Writes writes, ConfirmedReads confirmed, LargeReads large) {
     KvReads reads =
         new KvReads(
             access,
             confirmed,
             headers,
-            new LargeReads(access, threads.ranges(), budget, new PairBuffers()),
+            large,
             new RangeStreams(
                 access,
-                threads.ranges(),
+                threads.reads().bulk(),
                 headers,
                 threads.loops(),
-                RangeStreams.Limits.of(
-                    budget.budgetBytes(), config.requests().sizes().requestBytes()),
-                budget),
+                budget,
+                config.requests().sizes().requestBytes()),
             metrics.reads());
     Compactions compactions =
         new Compactions(
@@ -240,15 +258,21 @@ final class ClientApi {
     return service;
   }
 
-  private LeaseService leases(AccessControl access, Writes writes) {
+  private LeaseService leases(AccessControl access, Writes writes, LargeReads large) {
     long minTtlSeconds = (3 * config.consensus().electionTimeout().toMillis() + 1999) / 2000;
     return new LeaseService(
         writes,
-        metrics.requests().around(cluster.lessor()),
+        metrics
+            .requests()
+            .around(
+                new FairLessor(
+                    cluster.lessor(), config.consensus().requestTimeout(), threads.nanoClock())),
         headers,
         access,
         threads.loops(),
-        new LeaseService.LeaseGrants(minTtlSeconds, new Random(threads.nanoClock().getAsLong())));
+        new LeaseService.LeaseGrants(minTtlSeconds, new Random(threads.nanoClock().getAsLong())),
+        new LeaseService.KeyScans(
+            new LeaseKeyReads(access, large), threads.leaseChecks(), threads.reads().bulk()));
   }
 
   private ClusterService members(Writes writes, ConfirmedReads reads) {

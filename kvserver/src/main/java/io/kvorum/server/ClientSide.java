@@ -75,6 +75,7 @@ final class ClientSide implements AutoCloseable {
     } catch (PortFailure e) {
       throw new StartFailure(e);
     }
+    metrics.observe(port.budget());
     api.startTimers();
     for (MemberConfig.Listeners.Served served : config.listeners().served()) {
       log.atInfo().log("ready to serve client requests");

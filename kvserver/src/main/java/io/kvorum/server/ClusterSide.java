@@ -50,7 +50,6 @@ final class ClusterSide implements AutoCloseable {
     this.lessor =
         new ForwardingLessor(
             local,
-            local::attachedKeys,
             replica.peers().calls(),
             replica.raft()::status,
             ForwardingLessor.Limits.of(consensus.requestTimeout()),

@@ -1,8 +1,8 @@
 package io.kvorum.server;
 
-import io.kvorum.server.grpc.range.RangeThreads;
-import io.kvorum.server.thread.Niceness;
-import io.kvorum.server.thread.PasswordThreads;
+import io.kvorum.server.admission.FairExecutor;
+import io.kvorum.server.grpc.call.ReadBudget;
+import io.kvorum.server.grpc.range.ReadThreads;
 import io.kvorum.server.transport.NettyEventLoops;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
@@ -17,10 +17,14 @@ import java.util.function.LongSupplier;
 final class MemberThreads {
   private static final long END_SECONDS = 5;
 
+  /// Small reads mostly wait for the disk, so they can use more threads than there are cores.
+  private static final int MIN_SMALL_READ_THREADS = 4;
+
   private final NettyEventLoops loops;
   private final ExecutorService background;
-  private final RangeThreads ranges;
-  private final PasswordThreads passwords;
+  private final ReadThreads reads;
+  private final Executor leaseChecks;
+  private final Executor passwords;
   private final ExecutorService backups;
   private final ScheduledExecutorService clock;
   private final Lifetime lifetime;
@@ -34,12 +38,24 @@ final class MemberThreads {
     this.loops = lifetime.add(NettyEventLoops.start(NettyEventLoops.loopsFor(cores)));
     this.background = Executors.newCachedThreadPool(named("background"));
     lifetime.add(() -> end(background));
-    this.ranges = lifetime.add(RangeThreads.start(cores, lifetime));
+    this.reads =
+        new ReadThreads(
+            fairPool("small-read", Math.max(MIN_SMALL_READ_THREADS, cores)),
+            fairPool("bulk-read", Math.max(2, cores - 1)),
+            fairPool("streamed-read", ReadBudget.MAX_STREAMED));
+    this.leaseChecks = fairPool("lease-check", 2);
+    this.passwords = fairPool("password", Math.max(2, cores / 2));
     this.clock = Executors.newSingleThreadScheduledExecutor(named("clock"));
-    this.passwords = new PasswordThreads(Math.max(1, cores / 4), this::named, clock);
-    lifetime.add(() -> passwords.pools().forEach(MemberThreads::end));
-    this.backups = Executors.newCachedThreadPool(Niceness.BULK.of(named("backups")));
+    this.backups = Executors.newCachedThreadPool(named("backups"));
     lifetime.add(() -> end(backups));
+  }
+
+  /// Returns a pool that clients share fairly. Its threads start when they are first needed. Every
+  /// pool has at least two, so that one long task does not hold up all others.
+  private Executor fairPool(String name, int count) {
+    ExecutorService threads = Executors.newFixedThreadPool(count, named(name));
+    lifetime.add(() -> end(threads));
+    return new FairExecutor(threads, nanoClock);
   }
 
   private ThreadFactory named(String name) {
@@ -60,13 +76,16 @@ final class MemberThreads {
     return background;
   }
 
-  /// The threads `range-n`.
-  RangeThreads ranges() {
-    return ranges;
+  ReadThreads reads() {
+    return reads;
   }
 
-  /// Runs work that takes much time of a processor, and that may run twice. Rejects work if too
-  /// much waits.
+  /// Checks the permissions of keep-alives whose lease has many keys.
+  Executor leaseChecks() {
+    return leaseChecks;
+  }
+
+  /// Hashes and checks passwords.
   Executor passwords() {
     return passwords;
   }

@@ -60,7 +60,9 @@ class MemberMetricsTest {
           "etcd_server_read_indexes_failed_total",
           "etcd_server_slow_apply_total",
           "etcd_server_slow_read_indexes_total",
-          "etcd_snap_db_save_total_duration_seconds_count");
+          "etcd_snap_db_save_total_duration_seconds_count",
+          "kvorum_client_evictions_total",
+          "kvorum_client_rejections_total");
 
   /// Metrics that only rise, although their type is gauge, as in etcd.
   private static final Set<String> RISING_GAUGES =

@@ -79,11 +79,15 @@ final class Pin {
     };
   }
 
-  private HeadKeys headKeys(StateView rows) {
+  HeadKeys headKeys(StateView rows) {
     return new HeadKeys(rows, counts, recent, state.head());
   }
 
   PastKeys pastKeys(Revision end, Caching caching) {
-    return new PastKeys(headKeys(caching), end, Revision.endOf(state.head()), state.newestDelete());
+    return pastKeys(end, headKeys(caching));
+  }
+
+  PastKeys pastKeys(Revision end, HeadKeys head) {
+    return new PastKeys(head, end, Revision.endOf(state.head()), state.newestDelete());
   }
 }

@@ -5,11 +5,15 @@ import com.google.protobuf.UnsafeByteOperations;
 import io.kvorum.invariant.Invariant;
 import io.kvorum.mvcc.rocks.HistoryGap;
 import io.kvorum.mvcc.rocks.LeaseTable;
+import io.kvorum.mvcc.rocks.ReadLimit;
+import io.kvorum.mvcc.rocks.StateView;
 import io.kvorum.mvcc.rocks.StorageFailure;
 import java.util.NavigableMap;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /// Reads one pinned state; later writes are invisible. Used by one thread at a time, and closed by
 /// the one that has opened it. It must be closed soon, because it keeps an old state of the
@@ -20,11 +24,22 @@ import java.util.function.Supplier;
 public final class ReadTxn implements AutoCloseable {
   private final MvccStore store;
   private final Pin pin;
+  private @Nullable StateView limited; // null unless the reads have a limit
   private boolean closed;
 
   ReadTxn(MvccStore store, Pin pin) {
     this.store = store;
     this.pin = pin;
+  }
+
+  /// Limits the work of the following reads of keys and leases, taken together. They throw
+  /// [ReadLimit.Exceeded] when they need more.
+  public void limitTo(ReadLimit limit) {
+    limited = pin.view().limitedTo(limit);
+  }
+
+  public void removeLimit() {
+    limited = null;
   }
 
   /// The newest revision of the pinned state.
@@ -55,7 +70,7 @@ public final class ReadTxn implements AutoCloseable {
     boolean isHead = change.main() > head();
     return new ReadPoint(
         this,
-        caching -> isHead ? pin.headKeys(caching) : pin.pastKeys(change, caching),
+        caching -> isHead ? headKeys(caching) : pin.pastKeys(change, headKeys(caching)),
         change.main());
   }
 
@@ -114,11 +129,28 @@ public final class ReadTxn implements AutoCloseable {
     return pin.auth(decoder);
   }
 
+  /// Whether the lease exists.
+  public boolean hasLease(long leaseId) {
+    checkOpen();
+    return LeaseTable.get(view(), leaseId) != null;
+  }
+
+  /// Visits the keys that are attached to a lease, in key order.
+  public void forEachAttached(long leaseId, Consumer<ByteString> visitor) {
+    boolean _ =
+        allAttached(
+            leaseId,
+            key -> {
+              visitor.accept(key);
+              return true;
+            });
+  }
+
   /// Whether `condition` holds for every key that is attached to a lease.
   public boolean allAttached(long leaseId, Predicate<ByteString> condition) {
     checkOpen();
     return LeaseTable.allAttached(
-        pin.view(), leaseId, key -> condition.test(UnsafeByteOperations.unsafeWrap(key)));
+        view(), leaseId, key -> condition.test(UnsafeByteOperations.unsafeWrap(key)));
   }
 
   /// The hash of the pairs that are live at `revision`; 0 or less means the head. Compactions do
@@ -151,8 +183,16 @@ public final class ReadTxn implements AutoCloseable {
       checkReadable(revision);
     }
     return revision <= 0 || revision == head()
-        ? pin.headKeys(caching)
-        : pin.pastKeys(Revision.endOf(revision), caching);
+        ? headKeys(caching)
+        : pin.pastKeys(Revision.endOf(revision), headKeys(caching));
+  }
+
+  private HeadKeys headKeys(Caching caching) {
+    return limited == null ? pin.headKeys(caching) : pin.headKeys(limited);
+  }
+
+  private StateView view() {
+    return limited == null ? pin.view() : limited;
   }
 
   private void checkReadable(long revision) {

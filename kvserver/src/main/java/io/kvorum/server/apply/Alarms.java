@@ -55,7 +55,7 @@ public final class Alarms {
     return raised.stream().map(Alarm::toApi).toList();
   }
 
-  boolean isEmpty() {
+  public boolean isEmpty() {
     return raised.isEmpty();
   }
 

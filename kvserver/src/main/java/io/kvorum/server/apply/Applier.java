@@ -60,7 +60,7 @@ public final class Applier implements AutoCloseable {
     this.inbox = new ApplyInbox(limits.leaseRequests(), backlog);
     this.tokens = new SimpleTokens(limits.tokenLife(), nanoClock);
     this.batches = new AppliedBatches(store, proposals, listener, meter, tokens);
-    this.leases = new LeaseKeeper(store, batches.leases(), proposals, inbox, limits);
+    this.leases = new LeaseKeeper(batches.leases(), proposals, inbox, limits);
     store.onPurgeWaiting(() -> inbox.execute(batches::commitEmpty));
   }
 

@@ -1,15 +1,12 @@
 package io.kvorum.server.apply;
 
-import com.google.protobuf.ByteString;
 import io.kvorum.invariant.OwnerThread;
 import io.kvorum.lease.Lease;
 import io.kvorum.lease.LeaseDeadlines;
 import io.kvorum.lease.LeaseId;
-import io.kvorum.mvcc.MvccStore;
 import io.kvorum.raft.RoleKind;
 import io.kvorum.raft.node.RaftStatus;
 import io.kvorum.server.apply.Lessor.KeepAlive;
-import io.kvorum.server.apply.Lessor.Keys;
 import io.kvorum.server.apply.Lessor.TimeToLive;
 import io.kvorum.server.propose.LoopTasks;
 import io.kvorum.server.propose.Proposals;
@@ -33,7 +30,7 @@ import java.util.concurrent.Executor;
 ///
 /// Owned by the thread `apply`.
 final class LeaseKeeper {
-  private final MvccStore store;
+
   private final Proposals proposals;
   private final Executor apply;
   private final ApplyLimits limits;
@@ -46,13 +43,8 @@ final class LeaseKeeper {
   private Optional<CommittedAhead> ahead = Optional.empty();
 
   /// @param apply runs a task on the thread `apply`
-  LeaseKeeper(
-      MvccStore store,
-      LeaseCommands leases,
-      Proposals proposals,
-      Executor apply,
-      ApplyLimits limits) {
-    this.store = store;
+  LeaseKeeper(LeaseCommands leases, Proposals proposals, Executor apply, ApplyLimits limits) {
+
     this.leases = leases;
     this.proposals = proposals;
     this.apply = apply;
@@ -68,8 +60,7 @@ final class LeaseKeeper {
     record Renew(LeaseId lease, Lessor.Callback<KeepAlive> callback, long arrivedNanos)
         implements LeaderRequest {}
 
-    record TellTime(
-        LeaseId lease, Keys keys, Lessor.Callback<TimeToLive> callback, long arrivedNanos)
+    record TellTime(LeaseId lease, Lessor.Callback<TimeToLive> callback, long arrivedNanos)
         implements LeaderRequest {}
   }
 
@@ -84,12 +75,8 @@ final class LeaseKeeper {
 
   /// Tells how long a lease still lives.
   void timeToLive(
-      LeaseId lease,
-      Keys keys,
-      Executor loop,
-      Lessor.Callback<TimeToLive> callback,
-      long nowNanos) {
-    serve(new LeaderRequest.TellTime(lease, keys, collecting(loop, callback), nowNanos), nowNanos);
+      LeaseId lease, Executor loop, Lessor.Callback<TimeToLive> callback, long nowNanos) {
+    serve(new LeaderRequest.TellTime(lease, collecting(loop, callback), nowNanos), nowNanos);
   }
 
   /// Lists all leases. The leader sorts them by remaining time, other members by id.
@@ -99,11 +86,6 @@ final class LeaseKeeper {
         .leader()
         .map(leader -> leader.deadlines().byRemaining(leases.all()))
         .orElseGet(() -> leases.all().all().stream().map(Lease::id).toList());
-  }
-
-  /// The keys attached to a lease, in key order.
-  List<ByteString> attachedKeys(LeaseId lease) {
-    return store.attachedKeys(lease.value());
   }
 
   /// The status of this member has changed. `appliedTerm` is the term of the last applied entry.
@@ -179,7 +161,7 @@ final class LeaseKeeper {
   private static boolean isCertain(LeaderRequest request, CommittedAhead ahead) {
     return switch (request) {
       case LeaderRequest.Renew(var lease, _, _) -> ahead.staysAlive(lease);
-      case LeaderRequest.TellTime _ -> false; // the keys of the lease may change
+      case LeaderRequest.TellTime(var lease, _, _) -> ahead.staysAlive(lease);
     };
   }
 
@@ -195,24 +177,15 @@ final class LeaseKeeper {
     switch (request) {
       case LeaderRequest.Renew(var lease, var callback, _) ->
           leader.keepAlive(lease, callback, nowNanos);
-      case LeaderRequest.TellTime(var id, var keys, var callback, _) -> {
+      case LeaderRequest.TellTime(var id, var callback, _) -> {
         OptionalLong remaining = leader.deadlines().remainingSeconds(id, nowNanos);
         Optional<Lease> lease = leases.all().find(id);
         callback.answered(
             remaining.isPresent() && lease.isPresent()
-                ? alive(lease.get(), remaining.getAsLong(), keys)
+                ? new TimeToLive.Alive(remaining.getAsLong(), lease.get().ttlSeconds())
                 : new TimeToLive.Absent());
       }
     }
-  }
-
-  private TimeToLive alive(Lease lease, long remainingSeconds, Keys keys) {
-    List<ByteString> attached =
-        switch (keys) {
-          case INCLUDED -> attachedKeys(lease.id());
-          case LEFT_OUT -> List.of();
-        };
-    return new TimeToLive.Alive(remainingSeconds, lease.ttlSeconds(), attached);
   }
 
   /// Wraps a callback so that its answer is sent by [#finishRound], together with others for the

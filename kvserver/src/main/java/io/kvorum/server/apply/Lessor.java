@@ -1,6 +1,5 @@
 package io.kvorum.server.apply;
 
-import com.google.protobuf.ByteString;
 import io.kvorum.lease.LeaseId;
 import java.util.List;
 import java.util.concurrent.Executor;
@@ -17,7 +16,7 @@ public interface Lessor {
   void keepAlive(LeaseId lease, Executor loop, Callback<KeepAlive> callback);
 
   /// Tells how long the lease still lives.
-  void timeToLive(LeaseId lease, Keys keys, Executor loop, Callback<TimeToLive> callback);
+  void timeToLive(LeaseId lease, Executor loop, Callback<TimeToLive> callback);
 
   /// Lists the leases that this member knows. A leader sorts them by remaining time, the first to
   /// expire in front; other members sort them by id.
@@ -47,12 +46,6 @@ public interface Lessor {
     }
   }
 
-  /// Whether the client wants to know the keys of the lease.
-  enum Keys {
-    INCLUDED,
-    LEFT_OUT
-  }
-
   /// The answer to a keep-alive.
   sealed interface KeepAlive {
     /// The lease was renewed and now lives for `ttlSeconds`, its full TTL.
@@ -68,13 +61,7 @@ public interface Lessor {
     ///
     /// @param remainingSeconds whole seconds, truncated
     /// @param grantedSeconds the TTL that the lease was granted
-    /// @param keys the keys attached to the lease, in key order; empty if they were not asked for
-    record Alive(long remainingSeconds, long grantedSeconds, List<ByteString> keys)
-        implements TimeToLive {
-      public Alive {
-        keys = List.copyOf(keys);
-      }
-    }
+    record Alive(long remainingSeconds, long grantedSeconds) implements TimeToLive {}
 
     /// There is no such lease. Clients are told a TTL of -1.
     record Absent() implements TimeToLive {}

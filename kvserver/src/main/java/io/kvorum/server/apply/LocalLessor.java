@@ -1,11 +1,9 @@
 package io.kvorum.server.apply;
 
-import com.google.protobuf.ByteString;
 import io.kvorum.lease.LeaseId;
 import io.kvorum.raft.node.RaftStatus;
 import io.kvorum.server.read.LeadershipProof;
 import io.kvorum.server.read.LinearizableReads;
-import io.kvorum.server.read.LinearizableReads.Need;
 import io.kvorum.server.read.ReadFailure;
 import java.util.List;
 import java.util.concurrent.Executor;
@@ -34,7 +32,7 @@ import java.util.function.Supplier;
 public final class LocalLessor implements Lessor {
   private final LeaseKeeper leases;
   private final ApplyInbox inbox;
-  private final LinearizableReads.Gate reads;
+
   private final LeadershipProof proof;
 
   /// @param status returns the status that the member's Raft node has published last
@@ -45,7 +43,7 @@ public final class LocalLessor implements Lessor {
       LinearizableReads.Gate reads) {
     this.leases = leases;
     this.inbox = inbox;
-    this.reads = reads;
+
     this.proof = new LeadershipProof(status, reads);
   }
 
@@ -55,8 +53,8 @@ public final class LocalLessor implements Lessor {
   }
 
   @Override
-  public void timeToLive(LeaseId lease, Keys keys, Executor loop, Callback<TimeToLive> callback) {
-    ApplyInbox.Task look = nowNanos -> leases.timeToLive(lease, keys, loop, callback, nowNanos);
+  public void timeToLive(LeaseId lease, Executor loop, Callback<TimeToLive> callback) {
+    ApplyInbox.Task look = nowNanos -> leases.timeToLive(lease, loop, callback, nowNanos);
     asLeader(
         loop,
         callback,
@@ -66,17 +64,6 @@ public final class LocalLessor implements Lessor {
   @Override
   public void leases(Executor loop, Callback<List<LeaseId>> callback) {
     ask(loop, callback, _ -> answer(loop, callback, leases.list()));
-  }
-
-  /// Returns the keys attached to a lease, in key order. Any member can answer this once it has
-  /// applied all entries that were committed before the request.
-  public void attachedKeys(LeaseId lease, Executor loop, Callback<List<ByteString>> callback) {
-    reads.whenReady(
-        loop,
-        Need.EFFECT,
-        then(
-            callback,
-            () -> ask(loop, callback, _ -> answer(loop, callback, leases.attachedKeys(lease)))));
   }
 
   private void asLeader(Executor loop, Callback<?> callback, LongConsumer requestInTerm) {

@@ -6,12 +6,13 @@ import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.springframework.security.crypto.bcrypt.BCrypt;
 
 /// Hashes and checks passwords with bcrypt. Each time takes tens of milliseconds of a processor, as
-/// it is meant to. So this has threads of its own, and refuses work if too much waits. Safe for any
-/// thread.
+/// it is meant to. So this runs on threads of its own, and skips the work if the caller has given
+/// up. Safe for any thread.
 public final class Passwords {
   /// bcrypt ignores what comes after this many bytes.
   private static final int MAX_BYTES = 72;
@@ -24,7 +25,7 @@ public final class Passwords {
   /// A hash that no known password has. To check a password against it takes as long as any check.
   private final ByteString nobodys;
 
-  /// @param threads rejects tasks if too many wait; may run a task twice
+  /// @param threads runs a task, and rejects it once the member stops
   /// @param cost the logarithm of the number of rounds of a new hash
   public Passwords(Executor threads, int cost) {
     this.threads = threads;
@@ -39,10 +40,11 @@ public final class Passwords {
     return password.getBytes(StandardCharsets.UTF_8).length > MAX_BYTES;
   }
 
-  /// Returns the hash of a password. The future fails with a [RejectedExecutionException] if too
-  /// many passwords wait.
-  public CompletableFuture<ByteString> hash(String password) {
+  /// Returns the hash of a password. The future is cancelled if `isAbandoned` holds when its turn
+  /// comes.
+  public CompletableFuture<ByteString> hash(String password, BooleanSupplier isAbandoned) {
     return run(
+        isAbandoned,
         () ->
             ByteString.copyFromUtf8(
                 BCrypt.hashpw(password.getBytes(StandardCharsets.UTF_8), BCrypt.gensalt(cost))));
@@ -50,22 +52,28 @@ public final class Passwords {
 
   /// Returns whether a password has this hash. An empty hash stands for a user who does not exist
   /// or cannot log in: the answer is `false` then, but it takes the same time, so that nobody can
-  /// find out who exists. The future fails as in [#hash].
-  public CompletableFuture<Boolean> matches(String password, ByteString hash) {
+  /// find out who exists. The future is cancelled as in [#hash].
+  public CompletableFuture<Boolean> matches(
+      String password, ByteString hash, BooleanSupplier isAbandoned) {
     return run(
+        isAbandoned,
         () ->
             BCrypt.checkpw(
                 password.getBytes(StandardCharsets.UTF_8),
                 (hash.isEmpty() ? nobodys : hash).toStringUtf8()));
   }
 
-  private <T> CompletableFuture<T> run(Supplier<T> work) {
+  private <T> CompletableFuture<T> run(BooleanSupplier isAbandoned, Supplier<T> work) {
     CompletableFuture<T> result = new CompletableFuture<>();
     try {
       threads.execute(
           () -> {
             try {
-              result.complete(work.get());
+              if (isAbandoned.getAsBoolean()) {
+                result.cancel(false);
+              } else {
+                result.complete(work.get());
+              }
             } catch (RuntimeException | Error e) {
               result.completeExceptionally(e);
             }

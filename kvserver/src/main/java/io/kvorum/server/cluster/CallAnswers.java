@@ -41,8 +41,7 @@ public final class CallAnswers implements PeerHandler {
 
   @Override
   public void timeToLive(LeaseId lease, Executor replies, Reply<PeerAnswer.TimeToLive> reply) {
-    leases.timeToLive(
-        lease, Lessor.Keys.LEFT_OUT, replies, replying(reply, PeerAnswer.TimeToLive::new));
+    leases.timeToLive(lease, replies, replying(reply, PeerAnswer.TimeToLive::new));
   }
 
   @Override

@@ -18,7 +18,6 @@ import io.kvorum.server.apply.Lessor.KeepAlive;
 import io.kvorum.server.apply.Lessor.TimeToLive;
 import io.kvorum.server.cluster.CallFailure.Refusal;
 import io.kvorum.server.cluster.PeerAnswer.Change.Obstacle;
-import java.util.List;
 import java.util.Optional;
 
 /// Translates questions and answers to the messages of `call.proto` and back. It does not trust
@@ -62,7 +61,7 @@ final class CallCodec {
           wire.setKeepAlive(KeepAliveAnswer.newBuilder().setTtlSeconds(ttlSeconds)).build();
       case PeerAnswer.KeepAlive(KeepAlive.Gone()) ->
           wire.setKeepAlive(KeepAliveAnswer.getDefaultInstance()).build();
-      case PeerAnswer.TimeToLive(TimeToLive.Alive(var remainingSeconds, var grantedSeconds, _)) ->
+      case PeerAnswer.TimeToLive(TimeToLive.Alive(var remainingSeconds, var grantedSeconds)) ->
           wire.setTimeToLive(
                   TimeToLiveAnswer.newBuilder()
                       .setRemainingSeconds(remainingSeconds)
@@ -201,7 +200,6 @@ final class CallCodec {
         new PeerAnswer.TimeToLive(
             wire.getGrantedSeconds() == 0
                 ? new TimeToLive.Absent()
-                : new TimeToLive.Alive(
-                    wire.getRemainingSeconds(), wire.getGrantedSeconds(), List.of())));
+                : new TimeToLive.Alive(wire.getRemainingSeconds(), wire.getGrantedSeconds())));
   }
 }

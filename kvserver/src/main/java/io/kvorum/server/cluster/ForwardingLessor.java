@@ -1,6 +1,5 @@
 package io.kvorum.server.cluster;
 
-import com.google.protobuf.ByteString;
 import io.kvorum.lease.LeaseId;
 import io.kvorum.raft.RoleKind;
 import io.kvorum.raft.membership.MemberId;
@@ -38,7 +37,7 @@ import java.util.function.Supplier;
 /// Safe for any thread. Once a request has been started, only its event loop works on it.
 public final class ForwardingLessor implements Lessor, AutoCloseable {
   private final Lessor local;
-  private final KeyReads keyReads;
+
   private final PeerCalls peers;
   private final Supplier<RaftStatus> status;
   private final Limits limits;
@@ -50,24 +49,16 @@ public final class ForwardingLessor implements Lessor, AutoCloseable {
   /// @param status this member's status, as its Raft node last published it
   public ForwardingLessor(
       Lessor local,
-      KeyReads keyReads,
       PeerCalls peers,
       Supplier<RaftStatus> status,
       Limits limits,
       LongSupplier nanoClock) {
     this.local = local;
-    this.keyReads = keyReads;
+
     this.peers = peers;
     this.status = status;
     this.limits = limits;
     this.nanoClock = nanoClock;
-  }
-
-  /// Reads the keys attached to a lease from this member's own state, after it has applied
-  /// everything that was committed before the call.
-  @FunctionalInterface
-  public interface KeyReads {
-    void attachedKeys(LeaseId lease, Executor loop, Callback<List<ByteString>> callback);
   }
 
   /// Limits the time that requests may take, and their number.
@@ -96,44 +87,17 @@ public final class ForwardingLessor implements Lessor, AutoCloseable {
   }
 
   @Override
-  public void timeToLive(LeaseId lease, Keys keys, Executor loop, Callback<TimeToLive> callback) {
+  public void timeToLive(LeaseId lease, Executor loop, Callback<TimeToLive> callback) {
     start(
         loop,
         callback,
-        request -> local.timeToLive(lease, keys, loop, request),
-        (leader, request) -> {
-          switch (keys) {
-            case LEFT_OUT -> askTime(leader, lease, List.of(), request);
-            case INCLUDED -> readKeysAndAskTime(leader, lease, request);
-          }
-        });
-  }
-
-  /// Reads the keys from this member's state, so that the leader need not send them. They are read
-  /// before the leader is asked: if a revoke has deleted them, the leader then knows that the lease
-  /// is gone.
-  private void readKeysAndAskTime(MemberId leader, LeaseId lease, Request<TimeToLive> request) {
-    keyReads.attachedKeys(
-        lease,
-        request.loop,
-        request.onResult(attached -> askTime(leader, lease, attached, request)));
-  }
-
-  private void askTime(
-      MemberId leader, LeaseId lease, List<ByteString> attached, Request<TimeToLive> request) {
-    ask(
-        leader,
-        new PeerQuestion.TimeToLive(lease),
-        request,
-        told -> withKeys(told.answer(), attached));
-  }
-
-  private static TimeToLive withKeys(TimeToLive answer, List<ByteString> attached) {
-    return switch (answer) {
-      case TimeToLive.Alive(var remaining, var granted, _) ->
-          new TimeToLive.Alive(remaining, granted, attached);
-      case TimeToLive.Absent absent -> absent;
-    };
+        request -> local.timeToLive(lease, loop, request),
+        (leader, request) ->
+            ask(
+                leader,
+                new PeerQuestion.TimeToLive(lease),
+                request,
+                PeerAnswer.TimeToLive::answer));
   }
 
   /// Lists the leases that this member knows. It does not ask the leader, so new leases may be

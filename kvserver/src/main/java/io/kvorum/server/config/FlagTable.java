@@ -161,8 +161,8 @@ final class FlagTable {
       kvorum-etcd-version             | text     | 3.7.0                 | The version of etcd that the member tells clients.
       kvorum-storage-memory-bytes     | int      | 0                     | Memory for the storage engine. 0 means an eighth of the machine's or container's, and at most 256 MiB.
       kvorum-read-memory-bytes        | int      | 0                     | Memory for large answers while they are sent. 0 means an eighth of the machine's or container's, at most 128 MiB, or a sixteenth of a large one's.
-      kvorum-network-memory-bytes     | int      | 0                     | Memory for all other buffers of connections. 0 means a sixteenth of the machine's or container's, and at most 128 MiB.
-      kvorum-max-connections          | uint32   | 0                     | How many clients may be connected. 0 means 150 less than the files that the process may open.
+      kvorum-network-memory-bytes     | int      | 0                     | Memory for requests, watchers and small responses; at most a quarter of the heap is used. 0 means a sixteenth of the machine's or container's, and at most 128 MiB.
+      kvorum-max-connections          | uint32   | 0                     | How many clients may be connected. 0 means as many as the heap and the limit for open files allow.
 
       Old names
       experimental-backend-bbolt-freelist-type          | backend-bbolt-freelist-type

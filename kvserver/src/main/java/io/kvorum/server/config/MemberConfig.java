@@ -301,7 +301,7 @@ public record MemberConfig(
   /// Limits for requests.
   ///
   /// @param readMemoryBytes memory for large answers, from when they are built until they are sent
-  /// @param networkMemoryBytes memory for all other buffers of connections
+  /// @param networkMemoryBytes memory for everything else that clients hold
   public record Requests(
       int maxTxnOperations,
       RequestSizes sizes,
@@ -311,13 +311,23 @@ public record MemberConfig(
       long readMemoryBytes,
       long networkMemoryBytes) {
 
-    /// The limit for all memory outside the heap that connections use. Large answers have a part of
-    /// their own, so that they cannot take the memory that everything else needs.
-    public long directMemoryBytes() {
-      return Math.addExact(readMemoryBytes, networkMemoryBytes);
+    /// The buffers of the connections between members take far less than this.
+    private static final long PEER_RESERVE_BYTES = 32L << 20;
+
+    /// The budget for requests, watchers and small responses (decision 38). It may all be heap, so
+    /// it takes at most a quarter of that, but it always has room for the largest request.
+    public long clientMemoryBytes(long heapBytes) {
+      return Math.max(Math.min(networkMemoryBytes, heapBytes / 4), 3L * sizes.readBytes());
     }
 
-    /// The part of the network memory that large watch responses may hold (decision 35).
+    /// The limit for all network buffers of the process. The budgets keep clients well below it,
+    /// with a margin for fragmentation, so the reserve is always left for the other members.
+    public long directMemoryBytes() {
+      long clientBytes = readMemoryBytes + watchMemoryBytes() + clientMemoryBytes(Long.MAX_VALUE);
+      return Math.addExact(clientBytes, clientBytes / 2 + PEER_RESERVE_BYTES);
+    }
+
+    /// The memory that large watch responses may hold (decision 35).
     public long watchMemoryBytes() {
       return Math.ceilDiv(networkMemoryBytes, 4);
     }

@@ -5,9 +5,10 @@ import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.Descriptors.MethodDescriptor;
 import io.grpc.Drainable;
 import io.grpc.Status;
+import io.kvorum.server.admission.CallAccount;
+import io.kvorum.server.transport.CallStream;
 import io.kvorum.server.transport.HttpAnswer;
 import io.kvorum.server.transport.HttpExchange;
-import io.kvorum.server.transport.MessageBody;
 import java.io.BufferedOutputStream;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -27,7 +28,7 @@ import java.util.concurrent.atomic.AtomicLong;
 /// JSON of those before them.
 ///
 /// Messages may come from any thread. Everything else belongs to the event loop of the exchange.
-final class Answers implements MessageBody {
+final class Answers implements CallStream {
   /// Bytes that may wait before the handler has to pause.
   private static final int MAX_WAITING_BYTES = 32 << 10;
 
@@ -149,6 +150,11 @@ final class Answers implements MessageBody {
     } catch (IOException e) {
       throw new UncheckedIOException("memory is released without I/O", e);
     }
+  }
+
+  @Override
+  public CallAccount account() {
+    return exchange.account();
   }
 
   @Override

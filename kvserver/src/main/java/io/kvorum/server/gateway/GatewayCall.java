@@ -9,8 +9,8 @@ import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerStreamTracer;
 import io.grpc.Status;
 import io.grpc.StatusException;
+import io.kvorum.server.transport.CallStream;
 import io.kvorum.server.transport.HttpExchange;
-import io.kvorum.server.transport.MessageBody;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -73,8 +73,8 @@ final class GatewayCall<Q, A> extends ServerCall<Q, A> {
   }
 
   /// Returns a context to which the tracers have added theirs, as for a gRPC call.
-  private static Context traced(List<ServerStreamTracer> tracers, MessageBody body) {
-    Context opening = Context.ROOT.withValue(MessageBody.OPENING, body);
+  private static Context traced(List<ServerStreamTracer> tracers, CallStream body) {
+    Context opening = Context.ROOT.withValue(CallStream.OPENING, body);
     Context before = opening.attach();
     try {
       Context traced = Context.ROOT;

@@ -333,7 +333,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
         () -> {
           AuthState state = access.state();
           access
-              .refusal(state, required, (_, _) -> false)
+              .refusal(state, required)
               .ifPresentOrElse(
                   why -> reply.fail(GrpcErrors.statusOf(why)), () -> answer.accept(state));
         });

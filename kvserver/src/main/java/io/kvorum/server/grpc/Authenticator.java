@@ -70,7 +70,7 @@ public final class Authenticator {
     if (Passwords.isTooLong(password)) {
       reply.fail(PASSWORD_TOO_LONG);
     } else {
-      continueWith(passwords.hash(password), reply, then);
+      continueWith(passwords.hash(password, reply::isCancelled), reply, then);
     }
   }
 
@@ -100,7 +100,9 @@ public final class Authenticator {
     } else {
       continueWith(
           passwords.matches(
-              request.getPassword(), user.map(User::getPassword).orElse(ByteString.EMPTY)),
+              request.getPassword(),
+              user.map(User::getPassword).orElse(ByteString.EMPTY),
+              reply::isCancelled),
           reply,
           isRight -> {
             if (isRight) {

@@ -6,6 +6,7 @@ import io.grpc.stub.StreamObserver;
 import io.kvorum.lease.LeaseId;
 import io.kvorum.proto.etcd.LeaseKeepAliveRequest;
 import io.kvorum.proto.etcd.LeaseKeepAliveResponse;
+import io.kvorum.server.admission.CallAccount;
 import io.kvorum.server.apply.LeaseFailure;
 import io.kvorum.server.apply.Lessor;
 import io.kvorum.server.apply.Lessor.KeepAlive;
@@ -30,21 +31,29 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
   /// Clients renew all their leases at the same time, so one renewal must not wait for another.
   static final int MAX_OPEN_REQUESTS = 256;
 
+  /// The heap that a request takes on its way to the leader and back.
+  private static final int OPEN_REQUEST_BYTES = 512;
+
+  private final CallAccount account = CallAccount.current();
   private final ServerCallStreamObserver<LeaseKeepAliveResponse> call;
   private final Lessor lessor;
   private final ResponseHeaders headers;
   private final AccessControl access;
+  private final Executor checks;
   private final Executor loop;
   private final Queue<OpenRequest> openRequests = new ArrayDeque<>();
   private boolean clientDone;
   private boolean ended;
 
+  /// @param checks authorizes the requests for leases that have many keys
   KeepAliveStream(
       ServerCallStreamObserver<LeaseKeepAliveResponse> call,
       Lessor lessor,
       ResponseHeaders headers,
       AccessControl access,
+      Executor checks,
       Executor loop) {
+    this.checks = checks;
     this.call = call;
     this.lessor = lessor;
     this.headers = headers;
@@ -64,8 +73,10 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
     LeaseId lease = new LeaseId(request.getID());
     OpenRequest open = new OpenRequest(request.getID(), access.head());
     openRequests.add(open);
-    access.judge(
+    account.charge(OPEN_REQUEST_BYTES);
+    access.authorizeLeases(
         new RequiredAccess.Leases(Right.WRITE, List.of(lease)),
+        checks,
         loop,
         () -> lessor.keepAlive(lease, loop, open),
         this::end);
@@ -91,6 +102,7 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
         return;
       }
       openRequests.remove();
+      account.charge(-OPEN_REQUEST_BYTES);
       call.onNext(answer.get());
       call.request(1);
     }

@@ -1,6 +1,5 @@
 package io.kvorum.server.grpc;
 
-import com.google.protobuf.ByteString;
 import io.grpc.Context;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
@@ -19,6 +18,7 @@ import io.kvorum.proto.etcd.LeaseRevokeResponse;
 import io.kvorum.proto.etcd.LeaseStatus;
 import io.kvorum.proto.etcd.LeaseTimeToLiveRequest;
 import io.kvorum.proto.etcd.LeaseTimeToLiveResponse;
+import io.kvorum.server.admission.CallAccount;
 import io.kvorum.server.apply.LeaseFailure;
 import io.kvorum.server.apply.Lessor;
 import io.kvorum.server.apply.Lessor.TimeToLive;
@@ -30,6 +30,7 @@ import io.kvorum.server.grpc.call.Reply;
 import io.kvorum.server.grpc.call.ResponseHeaders;
 import io.kvorum.server.grpc.call.StorageQuota;
 import io.kvorum.server.grpc.call.Writes;
+import io.kvorum.server.grpc.range.LeaseKeyReads;
 import io.kvorum.server.transport.EventLoops;
 import java.util.List;
 import java.util.concurrent.Executor;
@@ -38,12 +39,22 @@ import java.util.random.RandomGenerator;
 /// The lease requests of clients (etcd API: Lease, spec/api.md §3.4). Grants and revokes are
 /// proposed to the log ([Writes]); keep-alives and questions go to the [Lessor].
 public final class LeaseService extends LeaseGrpc.LeaseImplBase {
+  /// The memory that a lease takes in the list of all leases, as objects and encoded.
+  private static final int LISTED_LEASE_BYTES = 64;
+
   private final Writes writes;
   private final Lessor lessor;
   private final ResponseHeaders headers;
   private final AccessControl access;
   private final EventLoops loops;
   private final LeaseGrants grants;
+  private final KeyScans scans;
+
+  /// Where the keys of leases are scanned, if there are more than a few.
+  ///
+  /// @param keepAliveChecks authorizes keep-alives, and nothing else
+  /// @param bulk authorizes the list of all leases
+  public record KeyScans(LeaseKeyReads listings, Executor keepAliveChecks, Executor bulk) {}
 
   /// Completes grant requests before they are proposed.
   ///
@@ -64,7 +75,9 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
       ResponseHeaders headers,
       AccessControl access,
       EventLoops loops,
-      LeaseGrants grants) {
+      LeaseGrants grants,
+      KeyScans scans) {
+    this.scans = scans;
     this.writes = writes;
     this.lessor = lessor;
     this.headers = headers;
@@ -108,6 +121,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
         lessor,
         headers,
         access,
+        scans.keepAliveChecks(),
         loops.current());
   }
 
@@ -118,16 +132,12 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
     Context call = Context.current();
     lessor.timeToLive(
         new LeaseId(request.getID()),
-        request.getKeys() ? Lessor.Keys.INCLUDED : Lessor.Keys.LEFT_OUT,
         loops.current(),
         new Lessor.Callback<>() {
           @Override
           public void answered(TimeToLive answer) {
             // The answer is from the leader, which may already have turned access control on.
-            call.run(
-                () ->
-                    access.whenCurrent(
-                        () -> answerIfAllowed(request.getID(), answer, reply), reply::fail));
+            call.run(() -> access.whenCurrent(() -> respond(request, answer, reply), reply::fail));
           }
 
           @Override
@@ -137,26 +147,22 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
         });
   }
 
-  /// Answers a caller who may read all keys in the answer. There are none if he has not asked for
-  /// them.
-  private void answerIfAllowed(long id, TimeToLive answer, Reply<LeaseTimeToLiveResponse> reply) {
-    List<ByteString> keys =
-        answer instanceof TimeToLive.Alive(_, _, var attached) ? attached : List.of();
-    access
-        .refusal(
-            access.state(),
-            new RequiredAccess.Leases(Right.READ, List.of(new LeaseId(id))),
-            (_, isReadable) -> keys.stream().allMatch(isReadable))
-        .ifPresentOrElse(
-            why -> reply.fail(GrpcErrors.statusOf(why)), () -> reply.send(response(id, answer)));
+  private void respond(
+      LeaseTimeToLiveRequest request, TimeToLive time, Reply<LeaseTimeToLiveResponse> reply) {
+    LeaseTimeToLiveResponse response = response(request.getID(), time);
+    if (request.getKeys() && time instanceof TimeToLive.Alive) {
+      scans.listings().addKeys(response, reply);
+    } else {
+      reply.send(response);
+    }
   }
 
   private LeaseTimeToLiveResponse response(long id, TimeToLive answer) {
     LeaseTimeToLiveResponse.Builder response =
         LeaseTimeToLiveResponse.newBuilder().setHeader(headers.at(access.head())).setID(id);
     return switch (answer) {
-      case TimeToLive.Alive(var remaining, var granted, var keys) ->
-          response.setTTL(remaining).setGrantedTTL(granted).addAllKeys(keys).build();
+      case TimeToLive.Alive(var remaining, var granted) ->
+          response.setTTL(remaining).setGrantedTTL(granted).build();
       case TimeToLive.Absent() -> response.setTTL(-1).build();
     };
   }
@@ -172,13 +178,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
         new Lessor.Callback<>() {
           @Override
           public void answered(List<LeaseId> answer) {
-            call.run(
-                () ->
-                    access.judge(
-                        new RequiredAccess.Leases(Right.READ, answer),
-                        loop,
-                        () -> reply.send(response(answer)),
-                        reply::fail));
+            call.run(() -> list(answer, loop, reply));
           }
 
           @Override
@@ -186,6 +186,19 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
             reply.fail(GrpcErrors.statusOf(failure));
           }
         });
+  }
+
+  private void list(List<LeaseId> leases, Executor loop, Reply<LeaseLeasesResponse> reply) {
+    if (!CallAccount.current().tryCharge((long) leases.size() * LISTED_LEASE_BYTES)) {
+      reply.fail(GrpcErrors.TOO_MANY_REQUESTS);
+      return;
+    }
+    access.authorizeLeases(
+        new RequiredAccess.Leases(Right.READ, leases),
+        scans.bulk(),
+        loop,
+        () -> reply.send(response(leases)),
+        reply::fail);
   }
 
   private LeaseLeasesResponse response(List<LeaseId> leases) {

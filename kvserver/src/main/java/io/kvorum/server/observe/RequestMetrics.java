@@ -156,9 +156,8 @@ public final class RequestMetrics {
       }
 
       @Override
-      public void timeToLive(
-          LeaseId lease, Keys keys, Executor loop, Callback<TimeToLive> callback) {
-        lessor.timeToLive(lease, keys, loop, callback);
+      public void timeToLive(LeaseId lease, Executor loop, Callback<TimeToLive> callback) {
+        lessor.timeToLive(lease, loop, callback);
       }
 
       @Override

@@ -9,6 +9,7 @@ import io.kvorum.raft.log.LogOptions;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.node.RaftStatus;
 import io.kvorum.raft.snapshot.SnapshotMeter;
+import io.kvorum.server.admission.ClientBudget;
 import io.kvorum.server.apply.ApplyMeter;
 import io.kvorum.server.apply.ClusterState;
 import io.kvorum.server.auth.AuthState;
@@ -268,6 +269,26 @@ public final class ServerMetrics {
         "Level of replicated behaviour that the cluster has reached; 0 before there is one.",
         () -> from.cluster().get().version().map(ClusterVersion::getFeatureLevel).orElse(0));
     ProcessFacts.addTo(meters);
+  }
+
+  /// Adds the metrics of the memory and the connections that clients share.
+  public void observe(ClientBudget budget) {
+    meters.gauge(
+        "kvorum_client_memory_bytes",
+        "Memory that the requests, watchers and small responses of all clients hold.",
+        budget::usedBytes);
+    meters.gauge(
+        "kvorum_client_memory_limit_bytes",
+        "The most memory that all clients may hold.",
+        budget::limitBytes);
+    meters.rising(
+        "kvorum_client_rejections_total",
+        "Times that a client was denied memory because it was over its share.",
+        budget::rejectionCount);
+    meters.rising(
+        "kvorum_client_evictions_total",
+        "Client connections that were closed to make room for others.",
+        budget::evictionCount);
   }
 
   /// Registers the gauges about the certificates of one side.

@@ -130,8 +130,7 @@ public final class Proposals implements AutoCloseable {
     long sequence = lastSequence.incrementAndGet();
     ProposalId id = new ProposalId(self, sequence);
     ByteString payload = CommandCodec.encode(requester, command, id);
-    int countedBytes = payload.size() - CommandCodec.stampBytes(id) + ETCD_STAMP_BYTES;
-    if (priority == Priority.ORDINARY && countedBytes > limits.requestBytes()) {
+    if (isTooLarge(priority, payload, id)) {
       refuse(loop, callback, new ProposalFailure.RequestTooLarge(payload.size()));
       return;
     }
@@ -143,6 +142,18 @@ public final class Proposals implements AutoCloseable {
     EntryKind kind = command.hasMemberChange() ? EntryKind.CONFIGURATION : EntryKind.NORMAL;
     add(tokenOf(sequence), new Waiting(kind, traits, payload, nowNanos, loop, callback));
     bursts.computeIfAbsent(loop, each -> new ProposalBurst(each, log::wake)).add();
+  }
+
+  /// Whether [#submit] would reject the command for its size.
+  public boolean isTooLarge(Requester requester, LogCommand.Builder command) {
+    ProposalId id = new ProposalId(self, lastSequence.get());
+    Priority priority = CommandTraits.of(command.getCommandCase()).priority();
+    return isTooLarge(priority, CommandCodec.encode(requester, command.clone(), id), id);
+  }
+
+  private boolean isTooLarge(Priority priority, ByteString payload, ProposalId id) {
+    int countedBytes = payload.size() - CommandCodec.stampBytes(id) + ETCD_STAMP_BYTES;
+    return priority == Priority.ORDINARY && countedBytes > limits.requestBytes();
   }
 
   /// Returns a token that no earlier boot of this member has used. Otherwise a late refusal for a

@@ -3,7 +3,6 @@ package io.kvorum.server.tls;
 import io.kvorum.raft.peer.PeerAddress;
 import io.kvorum.raft.peer.PeerEncryption;
 import io.kvorum.server.config.MemberConfig.TlsConfig;
-import io.kvorum.server.thread.Niceness;
 import io.netty.channel.Channel;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -39,7 +38,7 @@ public final class PeerTls implements PeerEncryption, AutoCloseable {
           0,
           TimeUnit.SECONDS,
           new ArrayBlockingQueue<>(MAX_WAITING_STEPS),
-          Niceness.SMALL_SHARE.of(Thread.ofPlatform().name("peer-handshake").daemon().factory()));
+          Thread.ofPlatform().name("peer-handshake").daemon().factory());
   private volatile boolean isClosed;
 
   private PeerTls(TlsConfig config, Consumer<Tls> observer) {

@@ -10,9 +10,9 @@ import io.grpc.netty.NettyServerBuilder;
 import io.grpc.protobuf.services.HealthStatusManager;
 import io.grpc.protobuf.services.ProtoReflectionService;
 import io.grpc.protobuf.services.ProtoReflectionServiceV1;
+import io.kvorum.server.admission.ClientBudget;
 import io.kvorum.server.config.Words;
 import io.kvorum.server.tls.Tls;
-import io.netty.buffer.ByteBufAllocator;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelOption;
@@ -41,6 +41,7 @@ public final class ClientPort implements AutoCloseable {
   private final PortLimits limits;
   private final NettyEventLoops loops;
   private final Optional<Tls> tls;
+  private final ClientBudget budget;
   private final ConnectionGate gate;
   private final OwedAnswers owed = new OwedAnswers();
   private final HealthStatusManager health = new HealthStatusManager();
@@ -50,7 +51,8 @@ public final class ClientPort implements AutoCloseable {
     this.limits = limits;
     this.loops = loops;
     this.tls = tls;
-    this.gate = new ConnectionGate(limits);
+    this.budget = new ClientBudget(limits.memoryBytes(), limits.maxConnections());
+    this.gate = new ConnectionGate(budget, limits.greeting());
   }
 
   /// Listens on all points, or on none if one of them fails.
@@ -77,7 +79,7 @@ public final class ClientPort implements AutoCloseable {
     Http1OrHttp2 protocols =
         new Http1OrHttp2(
             gate,
-            loops.serving(),
+            loops.handshakes(),
             new HttpExchange.Service(
                 point.http(),
                 limits.maxMessageBytes(),
@@ -89,13 +91,10 @@ public final class ClientPort implements AutoCloseable {
         NettyServerBuilder.forAddress(
                 point.address(loops), InternalNettyServerCredentials.create(protocols))
             .channelType(loops.channelType(point.url()))
-            .bossEventLoopGroup(loops.accepting(point.url()))
-            .workerEventLoopGroup(loops.accepting(point.url()))
+            .bossEventLoopGroup(loops.group())
+            .workerEventLoopGroup(loops.group())
             .directExecutor()
-            .withOption(ChannelOption.SO_BACKLOG, PortLimits.ACCEPT_BACKLOG)
-            // gRPC's own allocator frees the memory of each large answer. The next answer then
-            // needs new memory, which has to be zeroed.
-            .withChildOption(ChannelOption.ALLOCATOR, ByteBufAllocator.DEFAULT);
+            .withOption(ChannelOption.SO_BACKLOG, PortLimits.ACCEPT_BACKLOG);
     bound(builder);
     keepAlive(builder);
     if (!point.url().scheme().isSocketFile()) {
@@ -155,7 +154,7 @@ public final class ClientPort implements AutoCloseable {
             health.getHealthService(),
             ProtoReflectionServiceV1.newInstance(),
             reflectionOfOlderTools())) {
-      all.add(own.bindService());
+      all.add(calls.decoding().apply(own.bindService()));
     }
     for (ServerServiceDefinition service : all) {
       builder.addService(calls.guarded(service));
@@ -173,6 +172,11 @@ public final class ClientPort implements AutoCloseable {
     List<SocketAddress> addresses = new ArrayList<>();
     servers.forEach(server -> addresses.addAll(server.getListenSockets()));
     return List.copyOf(addresses);
+  }
+
+  /// The memory and the connection slots that the clients of this port share.
+  public ClientBudget budget() {
+    return budget;
   }
 
   /// Returns the number of open connections, of any protocol.
@@ -225,7 +229,7 @@ public final class ClientPort implements AutoCloseable {
   /// Closes an HTTP/1 connection after the exchange in progress. Clients of HTTP/2 are told by
   /// grpc-java that the port closes.
   private static void finish(Channel channel) {
-    if (!channel.eventLoop().inEventLoop()) { // asked again there, because it may move meanwhile
+    if (!channel.eventLoop().inEventLoop()) {
       channel.eventLoop().execute(() -> finish(channel));
       return;
     }

@@ -1,72 +1,114 @@
 package io.kvorum.server.transport;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.kvorum.server.admission.ClientBudget;
+import io.kvorum.server.admission.ConnectionAccount;
 import io.netty.channel.Channel;
+import io.netty.channel.EventLoop;
 import io.netty.channel.group.ChannelGroup;
 import io.netty.channel.group.DefaultChannelGroup;
+import io.netty.util.AttributeKey;
 import io.netty.util.concurrent.GlobalEventExecutor;
-import java.util.LinkedHashMap;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.Map;
-import java.util.SequencedMap;
+import java.util.Optional;
+import java.util.SequencedSet;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
 
-/// Limits the number of connections. If there are too many, it closes one that has not sent a
-/// request yet, so that idle connections cannot displace clients.
+/// Admits new connections. Each gets an account in the [ClientBudget], which pays for its buffers
+/// and may evict it, a share of its event loop, and a deadline for its first request.
 ///
 /// Each event loop admits its own connections. What is recorded about them is shared.
 final class ConnectionGate {
-  private final PortLimits limits;
+  private static final AttributeKey<ConnectionAccount> ACCOUNT = AttributeKey.valueOf("account");
+
+  private final ClientBudget budget;
+  private final Duration greeting;
   private final ChannelGroup open = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE);
+  private final Map<EventLoop, ReadScheduler> schedulers = new ConcurrentHashMap<>();
   private final Object lock = new Object();
 
-  /// The connections that have not sent anything valid yet, the oldest first. Each has the task
-  /// that closes it at its deadline.
+  /// The connections that have not sent anything valid yet.
   @GuardedBy("lock")
-  private final SequencedMap<Channel, Future<?>> silent = new LinkedHashMap<>();
+  private final Map<Channel, Silent> silent = new HashMap<>();
 
-  ConnectionGate(PortLimits limits) {
-    this.limits = limits;
+  /// The same connections by client address, the oldest first.
+  @GuardedBy("lock")
+  private final Map<String, SequencedSet<Channel>> silentByAddress = new HashMap<>();
+
+  private record Silent(String address, Future<?> deadline) {}
+
+  ConnectionGate(ClientBudget budget, Duration greeting) {
+    this.budget = budget;
+    this.greeting = greeting;
+  }
+
+  /// Returns the account of a connection that was admitted.
+  static ConnectionAccount accountOf(Channel channel) {
+    return channel.attr(ACCOUNT).get();
   }
 
   /// Admits a new connection, on its event loop. Before a deadline, it must send a complete HTTP/1
-  /// request head, or HTTP/2's preface with its SETTINGS frame.
-  ///
-  /// If there are too many connections, the oldest silent one is closed, which is the new one if
-  /// all others have sent something. Another event loop may have to close it, so for a moment there
-  /// can be more connections than the limit.
+  /// request head, or HTTP/2's preface with its SETTINGS frame. If too many connections are silent,
+  /// the oldest one from the address that has the most is closed.
   void admit(Channel channel) {
+    EventLoop loop = channel.eventLoop();
+    String address =
+        channel.remoteAddress() instanceof InetSocketAddress remote
+            ? remote.getAddress().getHostAddress()
+            : "unix";
+    Runnable cut = () -> Farewell.cut(channel);
+    ConnectionAccount account = budget.open(address, () -> loop.execute(cut));
+    channel.attr(ACCOUNT).set(account);
+    channel.config().setAllocator(new ChargingAllocator(account));
     channel.pipeline().addFirst(new Farewell());
-    Future<?> deadline =
-        channel
-            .eventLoop()
-            .schedule(
-                () -> Farewell.cut(channel), limits.greeting().toNanos(), TimeUnit.NANOSECONDS);
-    Map.@Nullable Entry<Channel, Future<?>> surplus = null;
+    schedulers
+        .computeIfAbsent(loop, _ -> new ReadScheduler(loop, System::nanoTime))
+        .register(channel, account);
+    open.add(channel);
+    Future<?> deadline = loop.schedule(cut, greeting.toNanos(), TimeUnit.NANOSECONDS);
+    Optional<Channel> surplus = addSilent(channel, new Silent(address, deadline));
+    channel
+        .closeFuture()
+        .addListener(
+            _ -> {
+              spoke(channel);
+              account.close();
+            });
+    surplus.ifPresent(Farewell::cut);
+  }
+
+  private Optional<Channel> addSilent(Channel channel, Silent state) {
     synchronized (lock) {
-      open.add(channel);
-      silent.putLast(channel, deadline);
-      if (open.size() > limits.maxConnections()
-          || silent.size() > PortLimits.MAX_SILENT_CONNECTIONS) {
-        surplus = silent.pollFirstEntry();
+      silent.put(channel, state);
+      silentByAddress.computeIfAbsent(state.address(), _ -> new LinkedHashSet<>()).add(channel);
+      if (silent.size() <= PortLimits.MAX_SILENT_CONNECTIONS) {
+        return Optional.empty();
       }
-    }
-    channel.closeFuture().addListener(_ -> spoke(channel));
-    if (surplus != null) {
-      surplus.getValue().cancel(false);
-      Farewell.cut(surplus.getKey());
+      Channel oldest =
+          Collections.max(silentByAddress.values(), Comparator.comparingInt(SequencedSet::size))
+              .getFirst();
+      spoke(oldest);
+      return Optional.of(oldest);
     }
   }
 
   /// Records that the connection has sent something valid, or has closed.
   void spoke(Channel channel) {
-    Future<?> deadline;
     synchronized (lock) {
-      deadline = silent.remove(channel);
-    }
-    if (deadline != null) {
-      deadline.cancel(false);
+      Silent state = silent.remove(channel);
+      if (state != null) {
+        state.deadline().cancel(false);
+        silentByAddress.computeIfPresent(
+            state.address(), (_, all) -> all.remove(channel) && all.isEmpty() ? null : all);
+      }
     }
   }
 

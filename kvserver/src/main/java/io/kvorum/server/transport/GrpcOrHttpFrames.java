@@ -1,7 +1,11 @@
 package io.kvorum.server.transport;
 
+import static io.netty.handler.codec.http2.Http2CodecUtil.DEFAULT_PRIORITY_WEIGHT;
+import static io.netty.handler.codec.http2.Http2Exception.streamError;
+
 import io.grpc.Context;
 import io.grpc.netty.GrpcHttp2ConnectionHandler;
+import io.kvorum.server.admission.ConnectionAccount;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelFuture;
@@ -39,7 +43,7 @@ final class GrpcOrHttpFrames extends Http2FrameListenerDecorator {
 
   private final Http2ConnectionEncoder encoder;
   private final Http2Connection connection;
-  private final Http2Connection.PropertyKey httpKey;
+  private final Http2Connection.PropertyKey streamKey; // a GrpcStream or an HttpStream
   private final HttpExchange.Service http;
   private final ConnectionGate gate;
 
@@ -48,16 +52,17 @@ final class GrpcOrHttpFrames extends Http2FrameListenerDecorator {
     super(grpc.decoder().frameListener());
     this.encoder = grpc.encoder();
     this.connection = grpc.connection();
-    this.httpKey = connection.newKey();
+    this.streamKey = connection.newKey();
     this.http = http;
     this.gate = gate;
     connection.addListener(
         new Http2ConnectionAdapter() {
           @Override
           public void onStreamClosed(Http2Stream stream) {
-            HttpStream closed = stream.getProperty(httpKey);
-            if (closed != null) {
-              closed.exchange.closed();
+            switch (stream.<Object>getProperty(streamKey)) {
+              case GrpcStream call -> call.closed();
+              case HttpStream request -> request.exchange.closed();
+              case null, default -> {}
             }
           }
         });
@@ -78,9 +83,8 @@ final class GrpcOrHttpFrames extends Http2FrameListenerDecorator {
       int padding,
       boolean endOfStream)
       throws Http2Exception {
-    if (!isTakenByHttp(context, streamId, headers, endOfStream)) {
-      super.onHeadersRead(context, streamId, headers, padding, endOfStream);
-    }
+    onHeadersRead(
+        context, streamId, headers, 0, DEFAULT_PRIORITY_WEIGHT, false, padding, endOfStream);
   }
 
   @Override
@@ -94,62 +98,91 @@ final class GrpcOrHttpFrames extends Http2FrameListenerDecorator {
       int padding,
       boolean endOfStream)
       throws Http2Exception {
-    if (!isTakenByHttp(context, streamId, headers, endOfStream)) {
-      Context opening =
-          Context.current()
-              .withValue(MessageBody.OPENING, new Http2MessageBody(context, encoder, streamId));
-      Context before = opening.attach();
-      try {
-        super.onHeadersRead(
-            context, streamId, headers, streamDependency, weight, exclusive, padding, endOfStream);
-      } finally {
-        opening.detach(before);
+    Http2Stream stream = connection.stream(streamId);
+    ConnectionAccount account = ConnectionGate.accountOf(context.channel());
+    if (stream == null || account.isClosed()) {
+      return;
+    }
+    switch (stream.<Object>getProperty(streamKey)) {
+      case HttpStream request -> request.exchange.body().add(Unpooled.EMPTY_BUFFER, endOfStream);
+      // gRPC requests have no trailers, and grpc-java would take them for a second call.
+      case GrpcStream _ -> throw streamError(streamId, Http2Error.PROTOCOL_ERROR, "trailers");
+      case null, default -> {
+        CharSequence type = headers.get(HttpHeaderNames.CONTENT_TYPE);
+        if (type != null && isGrpc(type)) {
+          GrpcStream call = new GrpcStream(context, encoder, stream, account.openCall());
+          stream.setProperty(streamKey, call);
+          startCall(context, call, streamId, headers, endOfStream);
+        } else {
+          startExchange(context, stream, headers, endOfStream);
+        }
       }
     }
+  }
+
+  private void startCall(
+      ChannelHandlerContext context,
+      GrpcStream call,
+      int streamId,
+      Http2Headers headers,
+      boolean endOfStream)
+      throws Http2Exception {
+    call.account()
+        .charge(
+            PortLimits.requestHeapBytes(headers)
+                + length(headers.path())
+                + length(headers.authority()));
+    Context opening = Context.current().withValue(CallStream.OPENING, call);
+    Context before = opening.attach();
+    try {
+      super.onHeadersRead(
+          context, streamId, headers, 0, DEFAULT_PRIORITY_WEIGHT, false, 0, endOfStream);
+    } finally {
+      opening.detach(before);
+    }
+  }
+
+  private static int length(@Nullable CharSequence pseudoHeader) {
+    return pseudoHeader == null ? 0 : pseudoHeader.length();
+  }
+
+  private void startExchange(
+      ChannelHandlerContext context,
+      Http2Stream stream,
+      Http2Headers headers,
+      boolean endOfStream) {
+    HttpStream request = new HttpStream(context, stream, headers);
+    stream.setProperty(streamKey, request);
+    if (endOfStream) {
+      request.exchange.body().add(Unpooled.EMPTY_BUFFER, true);
+    }
+    request.exchange.start();
   }
 
   @Override
   public int onDataRead(
       ChannelHandlerContext context, int streamId, ByteBuf data, int padding, boolean endOfStream)
       throws Http2Exception {
-    HttpStream stream = httpStream(streamId);
-    if (stream == null) {
-      return super.onDataRead(context, streamId, data, padding, endOfStream);
+    Http2Stream stream = connection.stream(streamId);
+    int frameBytes = data.readableBytes() + padding;
+    if (stream == null
+        || ConnectionGate.accountOf(context.channel()).isClosed()
+        || (!data.isReadable() && !endOfStream)) { // grpc-java would queue even an empty frame
+      return frameBytes;
     }
-    stream.heldBytes += data.readableBytes() + padding;
-    stream.exchange.body().add(data, endOfStream);
-    return 0; // the client may send as much again when the exchange reads on
+    return switch (stream.<Object>getProperty(streamKey)) {
+      case GrpcStream call when call.accept(data, http.maxBodyBytes()) ->
+          super.onDataRead(context, streamId, data, padding, endOfStream);
+      case HttpStream request -> {
+        request.heldBytes += frameBytes;
+        request.exchange.body().add(data, endOfStream);
+        yield 0; // the client may send as much again when the exchange reads on
+      }
+      case null, default -> frameBytes;
+    };
   }
 
   // Resets always go to grpc-java, which counts them and ignores streams that it does not know.
-
-  private @Nullable HttpStream httpStream(int streamId) {
-    Http2Stream stream = connection.stream(streamId);
-    return stream == null ? null : stream.getProperty(httpKey);
-  }
-
-  /// Returns whether the stream is a plain HTTP request. Starts the exchange if these are its first
-  /// headers.
-  private boolean isTakenByHttp(
-      ChannelHandlerContext context, int streamId, Http2Headers headers, boolean endOfStream) {
-    HttpStream known = httpStream(streamId);
-    if (known != null) {
-      known.exchange.body().add(Unpooled.EMPTY_BUFFER, endOfStream); // trailers
-      return true;
-    }
-    CharSequence type = headers.get(HttpHeaderNames.CONTENT_TYPE);
-    Http2Stream stream = connection.stream(streamId);
-    if (stream == null || (type != null && isGrpc(type))) {
-      return false;
-    }
-    HttpStream started = new HttpStream(context, stream, headers);
-    stream.setProperty(httpKey, started);
-    if (endOfStream) {
-      started.exchange.body().add(Unpooled.EMPTY_BUFFER, true);
-    }
-    started.exchange.start();
-    return true;
-  }
 
   private static boolean isGrpc(CharSequence contentType) {
     return AsciiString.regionMatches(contentType, true, 0, GRPC, 0, GRPC.length());
@@ -219,8 +252,8 @@ final class GrpcOrHttpFrames extends Http2FrameListenerDecorator {
       return written;
     }
 
-    /// Copies the data into network memory. The data may have to wait for the client, and only
-    /// network memory has a limit. For HTTP/1, Netty makes this copy itself.
+    /// Copies the data into a buffer of the connection, which is charged while it waits for the
+    /// client. For HTTP/1, Netty makes this copy itself.
     private ChannelFuture writeData(ByteBuf data, boolean isLast) {
       ByteBuf copy;
       try {

@@ -54,9 +54,14 @@ final class Http1Connection extends SimpleChannelInboundHandler<HttpObject> {
 
   static void addTo(ChannelPipeline pipeline, HttpExchange.Service service, ConnectionGate gate) {
     pipeline.channel().config().setAutoRead(false);
+    Http1HeadMeter meter =
+        new Http1HeadMeter(
+            ConnectionGate.accountOf(pipeline.channel()), MAX_LINE_BYTES + MAX_HEADER_BYTES);
     pipeline.addLast(
         new IdleStateHandler(true, 0, 0, IDLE_SECONDS, TimeUnit.SECONDS),
+        meter,
         new HttpServerCodec(MAX_LINE_BYTES, MAX_HEADER_BYTES, MAX_CHUNK_BYTES),
+        meter.afterDecoder(),
         new FlowControlHandler(),
         new HttpServerKeepAliveHandler(),
         new Http1Connection(service, gate));
@@ -152,6 +157,7 @@ final class Http1Connection extends SimpleChannelInboundHandler<HttpObject> {
       if (!isAnswered || !exchange.body().hasEnded() || isLast) {
         return;
       }
+      exchange.closed();
       turn = null;
       HttpRequest next = ahead;
       ahead = null;

@@ -5,18 +5,19 @@ import io.grpc.netty.InternalProtocolNegotiationEvent;
 import io.grpc.netty.InternalProtocolNegotiator;
 import io.grpc.netty.InternalProtocolNegotiators;
 import io.grpc.netty.ProtocolNegotiationEvent;
+import io.kvorum.server.admission.FairExecutor;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
-import io.netty.channel.EventLoopGroup;
 import io.netty.handler.codec.ByteToMessageDecoder;
 import io.netty.handler.codec.http.HttpScheme;
 import io.netty.util.AsciiString;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.concurrent.Executor;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -32,10 +33,11 @@ import org.slf4j.LoggerFactory;
 /// anything else     closed (a port scanner, noise)
 /// ```
 ///
-/// On an encrypted listen point, these are the first bytes after the TLS handshake, and the
-/// connection has moved to one of the loops `serving` before (`HandOver`). ALPN only tells the
-/// client that both protocols are available.
-record Http1OrHttp2(ConnectionGate gate, EventLoopGroup serving, HttpExchange.Service http)
+/// On an encrypted listen point, these are the first bytes after the TLS handshake. ALPN only tells
+/// the client that both protocols are available.
+///
+/// @param handshakes runs the signatures and certificate checks of TLS handshakes
+record Http1OrHttp2(ConnectionGate gate, FairExecutor handshakes, HttpExchange.Service http)
     implements InternalProtocolNegotiator.ProtocolNegotiator {
   private static final Logger LOG = LoggerFactory.getLogger(Http1OrHttp2.class);
   private static final byte[] HTTP_2 = "PRI ".getBytes(StandardCharsets.US_ASCII);
@@ -77,9 +79,21 @@ record Http1OrHttp2(ConnectionGate gate, EventLoopGroup serving, HttpExchange.Se
       if (http.tls().isPresent()) {
         context
             .pipeline()
-            .addBefore(context.name(), null, http.tls().get().accepting(context.executor()))
-            .addBefore(context.name(), null, new HandOver(serving));
+            .addBefore(
+                context.name(), null, http.tls().get().accepting(handshakesOf(context.channel())));
       }
+    }
+
+    /// Skips the work for a client that has disconnected while it waited.
+    private Executor handshakesOf(Channel channel) {
+      return task ->
+          handshakes.execute(
+              ConnectionGate.accountOf(channel),
+              () -> {
+                if (channel.isOpen()) {
+                  task.run();
+                }
+              });
     }
 
     @Override
@@ -93,6 +107,9 @@ record Http1OrHttp2(ConnectionGate gate, EventLoopGroup serving, HttpExchange.Se
 
     @Override
     protected void decode(ChannelHandlerContext context, ByteBuf in, List<Object> out) {
+      http.tls()
+          .flatMap(tls -> tls.commonNameOn(context.channel()))
+          .ifPresent(ConnectionGate.accountOf(context.channel())::authenticate);
       int seen = Math.min(in.readableBytes(), HTTP_2.length);
       for (int i = 0; i < seen; i++) {
         if (in.getByte(in.readerIndex() + i) != HTTP_2[i]) {

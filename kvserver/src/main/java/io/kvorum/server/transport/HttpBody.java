@@ -14,9 +14,9 @@ import org.jspecify.annotations.Nullable;
 /// The body of an HTTP request. The client may send only as much of it as the handler wants to
 /// read, and has to wait with the rest.
 ///
-/// Bytes that were received and not read yet wait in network memory, which is limited for all
-/// connections together ([NetworkMemory]). If more of them would have to wait than the port allows,
-/// the request is refused with 413, and so is one that announces a longer body.
+/// Bytes that were received and not read yet wait in a buffer that is charged to the connection. If
+/// more of them would have to wait than the port allows, the request is refused with 413, and so is
+/// one that announces a longer body.
 ///
 /// Belongs to the event loop of the connection.
 public final class HttpBody {

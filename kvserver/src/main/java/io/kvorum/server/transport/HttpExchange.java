@@ -3,6 +3,7 @@ package io.kvorum.server.transport;
 import com.google.protobuf.ByteString;
 import io.grpc.MethodDescriptor;
 import io.kvorum.invariant.Invariant;
+import io.kvorum.server.admission.CallAccount;
 import io.kvorum.server.tls.Tls;
 import io.kvorum.server.transport.HttpAnswer.Header;
 import io.netty.buffer.ByteBuf;
@@ -42,6 +43,9 @@ public final class HttpExchange {
   private static final int MAX_UNSENT_BYTES = 64 << 10;
 
   static final HttpAnswer BAD_REQUEST = HttpAnswer.text(400, "400 Bad Request");
+
+  static final HttpAnswer TOO_MANY_REQUESTS =
+      HttpAnswer.text(429, "etcdserver: too many requests\n");
 
   /// Answers the HTTP requests of a port.
   @FunctionalInterface
@@ -90,6 +94,7 @@ public final class HttpExchange {
   private final RequestHead request;
   private final HttpBody body;
   private final Wire wire;
+  private final CallAccount account;
   private final List<Header> headers = new ArrayList<>();
   private Progress progress = Progress.OWED;
   private boolean isCounted = true; // whether `service.owed` counts it
@@ -103,6 +108,8 @@ public final class HttpExchange {
     this.request = RequestHead.of(head);
     this.wire = wire;
     this.body = new HttpBody(head, wire, service.maxBodyBytes(), this::refuse);
+    this.account = ConnectionGate.accountOf(wire.context().channel()).openCall();
+    account.charge(PortLimits.requestHeapBytes(head.headers()) + 2L * head.uri().length());
     service.owed().add();
   }
 
@@ -110,6 +117,8 @@ public final class HttpExchange {
   void start() {
     if (request.equals(RequestHead.MALFORMED)) {
       refuse(BAD_REQUEST);
+    } else if (!account.connection().admits(0)) {
+      refuse(TOO_MANY_REQUESTS);
     } else {
       service.handler().handle(this);
     }
@@ -117,6 +126,11 @@ public final class HttpExchange {
 
   public RequestHead request() {
     return request;
+  }
+
+  /// The account that pays for this exchange.
+  public CallAccount account() {
+    return account;
   }
 
   /// The event loop that owns this exchange. Any thread may give it tasks.
@@ -345,8 +359,9 @@ public final class HttpExchange {
     };
   }
 
-  /// Ends the exchange, because its connection or stream has closed.
+  /// Ends the exchange, because it is complete or its connection or stream has closed.
   void closed() {
+    account.end();
     body.drop();
     noLongerOwed();
     if (progress == Progress.OWED || progress == Progress.BEGUN) {

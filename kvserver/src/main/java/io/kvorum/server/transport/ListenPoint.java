@@ -16,6 +16,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.UnaryOperator;
 
 /// One URL to listen on, and what is served there.
 public record ListenPoint(ListenUrl url, GrpcCalls calls, HttpExchange.Handler http) {
@@ -23,10 +24,12 @@ public record ListenPoint(ListenUrl url, GrpcCalls calls, HttpExchange.Handler h
   /// The gRPC services of a port; [#none()] if it serves only HTTP.
   ///
   /// @param services the services without health and reflection, which the port adds
+  /// @param decoding makes a service that the port adds decode its requests within the limits
   public record GrpcCalls(
       List<ServerServiceDefinition> services,
       List<ServerInterceptor> interceptors,
-      List<ServerStreamTracer.Factory> tracers) {
+      List<ServerStreamTracer.Factory> tracers,
+      UnaryOperator<ServerServiceDefinition> decoding) {
 
     public GrpcCalls {
       services = List.copyOf(services);
@@ -35,7 +38,7 @@ public record ListenPoint(ListenUrl url, GrpcCalls calls, HttpExchange.Handler h
     }
 
     public static GrpcCalls none() {
-      return new GrpcCalls(List.of(), List.of(), List.of());
+      return new GrpcCalls(List.of(), List.of(), List.of(), UnaryOperator.identity());
     }
 
     /// Returns a service as clients reach it: behind the interceptors of the port.

@@ -1,8 +1,8 @@
 package io.kvorum.server.transport;
 
 import io.kvorum.invariant.Invariant;
+import io.kvorum.server.admission.FairExecutor;
 import io.kvorum.server.config.ListenUrl;
-import io.kvorum.server.thread.Niceness;
 import io.netty.channel.EventLoop;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.IoHandlerFactory;
@@ -18,31 +18,33 @@ import io.netty.util.concurrent.DefaultThreadFactory;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Executor;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 
 /// Netty's event loops for client connections. They use native epoll if its library loads, and NIO
 /// otherwise.
 ///
-/// The threads `client-n` serve all connections, and accept those without TLS. The threads
-/// `handshake-n` accept those with TLS and make their handshakes, at a low priority (decision 37).
-/// They only start if a port has TLS.
+/// The threads `client-n` serve all connections. The expensive steps of TLS handshakes run on as
+/// many threads `handshake-n`, which only start if a port has TLS.
 public final class NettyEventLoops implements EventLoops, AutoCloseable {
   private static final int MAX_LOOPS = 8;
   private static final int CORES_WITH_ONE_LOOP = 2;
 
-  private final EventLoopGroup serving;
-  private final EventLoopGroup handshaking;
+  private final EventLoopGroup group;
+  private final ExecutorService handshakeThreads;
+  private final FairExecutor handshakes;
   private final List<EventLoop> loops = new ArrayList<>();
   private final Class<? extends ServerChannel> channelType;
 
   private NettyEventLoops(
       int count, IoHandlerFactory io, Class<? extends ServerChannel> channelType) {
-    this.serving = new MultiThreadIoEventLoopGroup(count, new DefaultThreadFactory("client"), io);
-    this.handshaking =
-        new MultiThreadIoEventLoopGroup(
-            count, Niceness.BULK.of(new DefaultThreadFactory("handshake")), io);
+    this.group = new MultiThreadIoEventLoopGroup(count, new DefaultThreadFactory("client"), io);
+    this.handshakeThreads =
+        Executors.newFixedThreadPool(count, new DefaultThreadFactory("handshake", true));
+    this.handshakes = new FairExecutor(handshakeThreads, System::nanoTime);
     this.channelType = channelType;
-    serving.forEach(loop -> loops.add((EventLoop) loop));
+    group.forEach(loop -> loops.add((EventLoop) loop));
   }
 
   /// Returns the number of loops. Machines of up to two cores get one, because `raft`, `log` and
@@ -74,14 +76,12 @@ public final class NettyEventLoops implements EventLoops, AutoCloseable {
     return channelType == EpollServerSocketChannel.class;
   }
 
-  /// The loops `client-n`.
-  EventLoopGroup serving() {
-    return serving;
+  EventLoopGroup group() {
+    return group;
   }
 
-  /// Returns the loops on which the connections to such a URL begin.
-  EventLoopGroup accepting(ListenUrl url) {
-    return url.scheme().isEncrypted() ? handshaking : serving;
+  FairExecutor handshakes() {
+    return handshakes;
   }
 
   /// Returns the type of the channel that listens on such a URL.
@@ -93,8 +93,7 @@ public final class NettyEventLoops implements EventLoops, AutoCloseable {
   /// be closed before (`ClientPort#close`).
   @Override
   public void close() {
-    for (EventLoopGroup group : List.of(handshaking, serving)) {
-      group.shutdownGracefully(0, 2, TimeUnit.SECONDS).awaitUninterruptibly(3, TimeUnit.SECONDS);
-    }
+    handshakeThreads.shutdownNow();
+    group.shutdownGracefully(0, 2, TimeUnit.SECONDS).awaitUninterruptibly(3, TimeUnit.SECONDS);
   }
 }

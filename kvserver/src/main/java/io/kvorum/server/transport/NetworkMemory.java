@@ -2,8 +2,8 @@ package io.kvorum.server.transport;
 
 import io.netty.util.internal.PlatformDependent;
 
-/// The memory outside the heap for network buffers. When its limit is reached, a read or write
-/// fails and its connection is closed, but the member keeps running.
+/// The process-wide pool of network buffers. Its limit is only a backstop behind the budgets of the
+/// clients: if it is reached, the connection that needs a buffer is closed.
 public final class NetworkMemory {
   private static final String BOUND = "io.netty.maxDirectMemory";
 

@@ -4,11 +4,12 @@ import com.sun.management.UnixOperatingSystemMXBean;
 import io.kvorum.server.config.MemberConfig;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
+import java.util.Map;
 
 /// The limits of the client port.
 ///
-/// @param maxConnections open connections. If there are more, the oldest one that has not sent
-///   anything valid is closed; that is the new one if all others have
+/// @param maxConnections open connections; beyond it, the tenant that has the most loses one
+/// @param memoryBytes the memory that all clients share (decision 38)
 /// @param maxStreamsPerConnection HTTP/2 streams that a client may have open on one connection
 /// @param maxMessageBytes the largest gRPC message that the port accepts
 /// @param greeting the time within which a connection must send its first complete request head or
@@ -16,6 +17,7 @@ import java.time.Duration;
 /// @param grace the time that open calls have to end when the port closes
 public record PortLimits(
     int maxConnections,
+    long memoryBytes,
     int maxStreamsPerConnection,
     int maxMessageBytes,
     MemberConfig.KeepAlive keepAlive,
@@ -24,7 +26,7 @@ public record PortLimits(
     Duration grace) {
 
   /// How many connections may be open without having sent anything valid. Each takes some 20 KiB,
-  /// and a client sends something as soon as it is connected. Above this number, the oldest one is
+  /// and a client sends something as soon as it is connected. Above this number, an old one is
   /// closed.
   static final int MAX_SILENT_CONNECTIONS = 1_024;
 
@@ -46,20 +48,54 @@ public record PortLimits(
   /// The number of files that the member needs for itself: log, database, peers.
   private static final long RESERVED_FILES = 150;
 
+  /// The heap that an open call takes in Netty, gRPC and its handler, apart from its headers and
+  /// messages.
+  private static final int CALL_HEAP_BYTES = 2_560;
+
+  private static final int HEADER_OVERHEAD_BYTES = 96;
+
+  /// The heap that an idle HTTP/2 connection takes.
+  private static final int CONNECTION_HEAP_BYTES = 12 << 10;
+
+  /// Idle connections may fill a third of the heap beyond this size.
+  private static final long BASE_HEAP_BYTES = 64L << 20;
+
+  private static final int MIN_CONNECTIONS = 512;
+
   private static final Duration GREETING = Duration.ofSeconds(10);
 
-  /// Returns the limits that follow from the settings and from how many files the process may open.
+  /// Returns the limits that follow from the settings, the heap, and how many files the process may
+  /// open.
   ///
   /// @throws PortFailure when that limit leaves no room for clients
   public static PortLimits of(MemberConfig config) throws PortFailure {
+    long heapBytes = Runtime.getRuntime().maxMemory();
+    int fitting = Math.min(connectionsWithin(openFileLimit()), connectionsIn(heapBytes));
     return new PortLimits(
-        config.listeners().maxConnections().orElse(connectionsWithin(openFileLimit())),
+        config.listeners().maxConnections().orElse(fitting),
+        config.requests().clientMemoryBytes(heapBytes),
         (int) Math.min(config.requests().maxConcurrentStreams(), Integer.MAX_VALUE),
         config.requests().sizes().readBytes(),
         config.listeners().keepAlive(),
         config.listeners().reuse(),
         GREETING,
         config.consensus().requestTimeout());
+  }
+
+  private static int connectionsIn(long heapBytes) {
+    long fitting = (heapBytes - BASE_HEAP_BYTES) / 3 / CONNECTION_HEAP_BYTES;
+    return Math.clamp(fitting, MIN_CONNECTIONS, Integer.MAX_VALUE);
+  }
+
+  /// Estimates the heap that an open request with these headers takes. They are held both as
+  /// received and in parsed form.
+  static long requestHeapBytes(
+      Iterable<? extends Map.Entry<? extends CharSequence, ? extends CharSequence>> headers) {
+    long bytes = CALL_HEAP_BYTES;
+    for (var header : headers) {
+      bytes += HEADER_OVERHEAD_BYTES + 2L * (header.getKey().length() + header.getValue().length());
+    }
+    return bytes;
   }
 
   static int connectionsWithin(long openFileLimit) throws PortFailure {

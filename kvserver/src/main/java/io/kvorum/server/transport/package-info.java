@@ -3,13 +3,13 @@
 /// grpc-java offers a shared port only through internal classes. They are used in this package
 /// alone, and `ClientPortContractTest` fails if an upgrade of grpc-java or Netty changes what it
 /// relies on. Start reading at `ClientPort`. A new connection first passes `ConnectionGate`, which
-/// limits their number, and `Http1OrHttp2`, which detects the protocol. Then `Http1Connection`
-/// serves it, or grpc-java's own handler with `GrpcOrHttpFrames` around its listener. Both turn
-/// HTTP requests into an `HttpExchange`, which may go on over a WebSocket (`WebSocketLines`).
+/// opens its account and installs `ChargingAllocator` and `ReadScheduler`, and then `Http1OrHttp2`,
+/// which detects the protocol. Then `Http1Connection` serves it, or grpc-java's own handler with
+/// `GrpcOrHttpFrames` around its listener. Both turn HTTP requests into an `HttpExchange`, which
+/// may continue over a WebSocket (`WebSocketLines`).
 ///
-/// The event loop of a connection owns everything that belongs to it. An encrypted connection
-/// changes its loop once, after the handshake (`HandOver`). This package does not depend on keys,
-/// Raft or health: an `HttpExchange.Handler` answers the HTTP requests.
+/// The event loop of a connection owns everything that belongs to it. This package does not depend
+/// on keys, Raft or health: an `HttpExchange.Handler` responds to the HTTP requests.
 @NullMarked
 package io.kvorum.server.transport;
 

@@ -8,12 +8,10 @@ import io.kvorum.proto.etcd.LeaseGrantRequest;
 import io.kvorum.proto.etcd.LeaseRevokeRequest;
 import io.kvorum.server.LeaseOutcomes;
 import io.kvorum.server.apply.Lessor.KeepAlive;
-import io.kvorum.server.apply.Lessor.Keys;
 import io.kvorum.server.apply.Lessor.TimeToLive;
 import io.kvorum.server.command.CommandCodec;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -69,7 +67,7 @@ class LeaseKeeperTest {
   @Test
   void missingLease_keptAlive_isGone_askedForItsTime_isAbsent() {
     assertThat(keepAlive(LEASE_7).all).containsExactly(new KeepAlive.Gone());
-    assertThat(timeToLive(LEASE_7, Keys.INCLUDED).all).containsExactly(new TimeToLive.Absent());
+    assertThat(timeToLive(LEASE_7).all).containsExactly(new TimeToLive.Absent());
   }
 
   @Test
@@ -97,17 +95,11 @@ class LeaseKeeperTest {
   }
 
   @Test
-  void timeToLive_tellsTruncatedRestAndKeys() {
+  void timeToLive_tellsTruncatedRest() {
     grant(7, 10);
-    bench.put("b", "1", 7);
-    bench.put("a", "1", 7);
     bench.clock.advance(Duration.ofMillis(2_500));
 
-    assertThat(timeToLive(LEASE_7, Keys.INCLUDED).all)
-        .containsExactly(
-            new TimeToLive.Alive(7, 10, List.of(Workbench.bytes("a"), Workbench.bytes("b"))));
-    assertThat(timeToLive(LEASE_7, Keys.LEFT_OUT).all)
-        .containsExactly(new TimeToLive.Alive(7, 10, List.of()));
+    assertThat(timeToLive(LEASE_7).all).containsExactly(new TimeToLive.Alive(7, 10));
   }
 
   @Test
@@ -118,8 +110,7 @@ class LeaseKeeperTest {
 
     restart();
 
-    assertThat(timeToLive(LEASE_7, Keys.LEFT_OUT).all)
-        .containsExactly(new TimeToLive.Alive(81, 100, List.of()));
+    assertThat(timeToLive(LEASE_7).all).containsExactly(new TimeToLive.Alive(81, 100));
   }
 
   @Test
@@ -135,8 +126,7 @@ class LeaseKeeperTest {
     assertThat(first.all).containsExactly(new KeepAlive.Renewed(100));
     assertThat(second.all).containsExactly(new KeepAlive.Renewed(100));
     restart();
-    assertThat(timeToLive(LEASE_7, Keys.LEFT_OUT).all)
-        .containsExactly(new TimeToLive.Alive(101, 100, List.of()));
+    assertThat(timeToLive(LEASE_7).all).containsExactly(new TimeToLive.Alive(101, 100));
   }
 
   @Test
@@ -309,9 +299,9 @@ class LeaseKeeperTest {
     return outcomes;
   }
 
-  private LeaseOutcomes<TimeToLive> timeToLive(LeaseId lease, Keys keys) {
+  private LeaseOutcomes<TimeToLive> timeToLive(LeaseId lease) {
     LeaseOutcomes<TimeToLive> outcomes = new LeaseOutcomes<>();
-    bench.leases.timeToLive(lease, keys, bench.loop, outcomes, now());
+    bench.leases.timeToLive(lease, bench.loop, outcomes, now());
     bench.settle();
     return outcomes;
   }

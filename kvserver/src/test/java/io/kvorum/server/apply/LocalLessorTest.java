@@ -2,7 +2,6 @@ package io.kvorum.server.apply;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.protobuf.ByteString;
 import io.kvorum.lease.LeaseId;
 import io.kvorum.proto.command.LogCommand;
 import io.kvorum.proto.etcd.LeaseGrantRequest;
@@ -12,7 +11,6 @@ import io.kvorum.server.HeldReads;
 import io.kvorum.server.LeaseOutcomes;
 import io.kvorum.server.Statuses;
 import io.kvorum.server.apply.Lessor.KeepAlive;
-import io.kvorum.server.apply.Lessor.Keys;
 import io.kvorum.server.apply.Lessor.TimeToLive;
 import io.kvorum.server.read.LinearizableReads.Need;
 import io.kvorum.server.read.ReadFailure;
@@ -126,15 +124,13 @@ class LocalLessorTest {
   @Test
   void timeToLive_isReadWhenEverythingCommittedBeforeIsApplied() {
     grant(60);
-    lessor.timeToLive(LEASE_7, Keys.INCLUDED, bench.loop, timeLeft);
-    bench.put("late", "1", 7);
+    lessor.timeToLive(LEASE_7, bench.loop, timeLeft);
     bench.clock.advance(Duration.ofMillis(500));
 
     confirm();
     bench.serveRequests();
 
-    assertThat(timeLeft.all)
-        .containsExactly(new TimeToLive.Alive(59, 60, List.of(Workbench.bytes("late"))));
+    assertThat(timeLeft.all).containsExactly(new TimeToLive.Alive(59, 60));
   }
 
   @Test
@@ -142,7 +138,7 @@ class LocalLessorTest {
     status.follow(SUCCESSOR, 4);
 
     keepAlive();
-    lessor.timeToLive(LEASE_7, Keys.INCLUDED, bench.loop, timeLeft);
+    lessor.timeToLive(LEASE_7, bench.loop, timeLeft);
     bench.loop.runAll();
 
     assertThat(keptAlive.all).containsExactly(LeaseFailure.NOT_PRIMARY);
@@ -167,7 +163,7 @@ class LocalLessorTest {
   @Test
   void readFails_reasonIsPassedOn() {
     for (ReadFailure failure : ReadFailure.values()) {
-      lessor.timeToLive(LEASE_7, Keys.LEFT_OUT, bench.loop, timeLeft);
+      lessor.timeToLive(LEASE_7, bench.loop, timeLeft);
       reads.fail(failure);
     }
     bench.loop.runAll();
@@ -178,21 +174,6 @@ class LocalLessorTest {
             LeaseFailure.LEADER_CHANGED,
             LeaseFailure.TOO_MANY_REQUESTS,
             LeaseFailure.STOPPED);
-  }
-
-  @Test
-  void attachedKeys_onAFollower_areReadWhenEverythingCommittedBeforeIsApplied() {
-    status.follow(SUCCESSOR, 4);
-    grant(60);
-    LeaseOutcomes<List<ByteString>> keys = new LeaseOutcomes<>();
-
-    lessor.attachedKeys(LEASE_7, bench.loop, keys);
-    assertThat(reads.need()).isEqualTo(Need.EFFECT);
-    bench.put("late", "1", 7);
-    confirm();
-    bench.serveRequests();
-
-    assertThat(keys.all).containsExactly(List.of(Workbench.bytes("late")));
   }
 
   @Test

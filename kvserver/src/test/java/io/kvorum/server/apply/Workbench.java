@@ -110,7 +110,6 @@ public final class Workbench implements AutoCloseable {
     appliedIndex = batches.appliedIndex();
     leases =
         new LeaseKeeper(
-            store,
             batches.leases(),
             proposals,
             applyLoop,

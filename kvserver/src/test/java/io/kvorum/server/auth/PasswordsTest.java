@@ -3,22 +3,26 @@ package io.kvorum.server.auth;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import java.time.Duration;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.RejectedExecutionException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Test;
 
 class PasswordsTest {
+  private static final BooleanSupplier WAITING = () -> false;
+
   private final Passwords passwords = new Passwords(Runnable::run, 4);
 
   @Test
   void password_hashed_matchesOnlyItself() throws Exception {
-    ByteString hash = passwords.hash("pässword").get();
+    ByteString hash = passwords.hash("pässword", WAITING).get();
 
     assertThat(hash.toStringUtf8()).startsWith("$2a$04$");
-    assertThat(passwords.matches("pässword", hash).get()).isTrue();
-    assertThat(passwords.matches("passwort", hash).get()).isFalse();
-    assertThat(passwords.hash("pässword").get()).as("another salt").isNotEqualTo(hash);
+    assertThat(passwords.matches("pässword", hash, WAITING).get()).isTrue();
+    assertThat(passwords.matches("passwort", hash, WAITING).get()).isFalse();
+    assertThat(passwords.hash("pässword", WAITING).get()).as("another salt").isNotEqualTo(hash);
   }
 
   /// Go's bcrypt, which etcd uses, makes this hash of the password `allmine`.
@@ -27,20 +31,20 @@ class PasswordsTest {
     ByteString hash =
         ByteString.copyFromUtf8("$2a$10$XajjQvNhvvRt5GSeFk1xFeyqRrsxkhBkUiQeg0dt.wU1qD4aFDcga");
 
-    assertThat(passwords.matches("allmine", hash).get()).isTrue();
-    assertThat(passwords.matches("etcd", hash).get()).isFalse();
+    assertThat(passwords.matches("allmine", hash, WAITING).get()).isTrue();
+    assertThat(passwords.matches("etcd", hash, WAITING).get()).isFalse();
   }
 
   @Test
   void emptyPassword_hashed_matches() throws Exception {
-    assertThat(passwords.matches("", passwords.hash("").get()).get()).isTrue();
+    assertThat(passwords.matches("", passwords.hash("", WAITING).get(), WAITING).get()).isTrue();
   }
 
   /// Stands for users who do not exist or have no password.
   @Test
   void anyPassword_checkedAgainstNoHash_isWrong() throws Exception {
-    assertThat(passwords.matches("", ByteString.EMPTY).get()).isFalse();
-    assertThat(passwords.matches("kvorum", ByteString.EMPTY).get()).isFalse();
+    assertThat(passwords.matches("", ByteString.EMPTY, WAITING).get()).isFalse();
+    assertThat(passwords.matches("kvorum", ByteString.EMPTY, WAITING).get()).isFalse();
   }
 
   @Test
@@ -51,17 +55,15 @@ class PasswordsTest {
   }
 
   @Test
-  void tooManyPasswordsWait_another_isRefused() {
-    Passwords busy =
-        new Passwords(
-            _ -> {
-              throw new RejectedExecutionException();
-            },
-            4);
+  void queuedCheck_callerGivesUp_isSkipped() {
+    List<Runnable> queue = new ArrayList<>();
+    AtomicBoolean hasGivenUp = new AtomicBoolean();
+    CompletableFuture<Boolean> check =
+        new Passwords(queue::add, 4).matches("a", ByteString.EMPTY, hasGivenUp::get);
 
-    assertThat(busy.hash("a"))
-        .failsWithin(Duration.ZERO)
-        .withThrowableOfType(ExecutionException.class)
-        .withCauseInstanceOf(RejectedExecutionException.class);
+    hasGivenUp.set(true);
+    queue.forEach(Runnable::run);
+
+    assertThat(check).isCancelled();
   }
 }

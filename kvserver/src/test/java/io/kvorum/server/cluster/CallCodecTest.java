@@ -43,7 +43,7 @@ class CallCodecTest {
         List.of(
             new PeerAnswer.KeepAlive(new KeepAlive.Renewed(60)),
             new PeerAnswer.KeepAlive(new KeepAlive.Gone()),
-            new PeerAnswer.TimeToLive(new TimeToLive.Alive(0, 60, List.of())),
+            new PeerAnswer.TimeToLive(new TimeToLive.Alive(0, 60)),
             new PeerAnswer.TimeToLive(new TimeToLive.Absent()),
             new PeerAnswer.Change(Obstacle.NONE),
             new PeerAnswer.Change(Obstacle.FOR_NOW),

@@ -2,7 +2,6 @@ package io.kvorum.server.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.protobuf.ByteString;
 import io.kvorum.lease.LeaseId;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.server.LeaseOutcomes;
@@ -11,7 +10,6 @@ import io.kvorum.server.ManualLoop;
 import io.kvorum.server.Statuses;
 import io.kvorum.server.apply.LeaseFailure;
 import io.kvorum.server.apply.Lessor.KeepAlive;
-import io.kvorum.server.apply.Lessor.Keys;
 import io.kvorum.server.apply.Lessor.TimeToLive;
 import java.time.Duration;
 import java.util.List;
@@ -37,7 +35,6 @@ class ForwardingLessorTest {
   private final Side three = new Side(THREE);
   private final ForwardingLessor lessor =
       new ForwardingLessor(
-          one.member,
           one.member,
           one.calls,
           one.status,
@@ -273,49 +270,22 @@ class ForwardingLessorTest {
 
   @Test
   void timeToLive_atAFollower_isTheLeaders() {
-    lessor.timeToLive(LEASE_7, Keys.LEFT_OUT, loop, timeLeft);
+    lessor.timeToLive(LEASE_7, loop, timeLeft);
     settle();
-    two.member.timesToLive.remove().answer(new TimeToLive.Alive(59, 60, List.of()));
+    two.member.timesToLive.remove().answer(new TimeToLive.Alive(59, 60));
     settle();
 
-    assertThat(timeLeft.all).containsExactly(new TimeToLive.Alive(59, 60, List.of()));
+    assertThat(timeLeft.all).containsExactly(new TimeToLive.Alive(59, 60));
   }
 
   @Test
   void timeToLiveOfAMissingLease_atAFollower_isAbsent() {
-    lessor.timeToLive(LEASE_7, Keys.LEFT_OUT, loop, timeLeft);
+    lessor.timeToLive(LEASE_7, loop, timeLeft);
     settle();
     two.member.timesToLive.remove().answer(new TimeToLive.Absent());
     settle();
 
     assertThat(timeLeft.all).containsExactly(new TimeToLive.Absent());
-  }
-
-  @Test
-  void timeToLiveWithKeys_atAFollower_hasItsOwnKeysReadBeforeTheLeaderIsAsked() {
-    lessor.timeToLive(LEASE_7, Keys.INCLUDED, loop, timeLeft);
-    settle();
-    assertThat(network.all).isEmpty();
-
-    List<ByteString> keys = List.of(ByteString.copyFromUtf8("a"), ByteString.copyFromUtf8("b"));
-    one.member.keyReads.remove().answer(keys);
-    settle();
-    two.member.timesToLive.remove().answer(new TimeToLive.Alive(59, 60, List.of()));
-    settle();
-
-    assertThat(timeLeft.all).containsExactly(new TimeToLive.Alive(59, 60, keys));
-  }
-
-  @Test
-  void readOfTheKeysFails_isTriedAgain() {
-    lessor.timeToLive(LEASE_7, Keys.INCLUDED, loop, timeLeft);
-    one.member.keyReads.remove().fail(LeaseFailure.LEADER_CHANGED);
-    settle();
-
-    tick(TICK);
-
-    assertThat(one.member.keyReads).hasSize(1);
-    assertThat(timeLeft.all).isEmpty();
   }
 
   @Test

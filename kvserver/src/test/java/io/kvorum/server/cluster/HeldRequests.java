@@ -1,6 +1,5 @@
 package io.kvorum.server.cluster;
 
-import com.google.protobuf.ByteString;
 import io.kvorum.lease.LeaseId;
 import io.kvorum.server.apply.LeaseFailure;
 import io.kvorum.server.apply.Lessor;
@@ -11,10 +10,9 @@ import java.util.concurrent.Executor;
 
 /// Holds the lease requests that a member has to answer itself, until the test answers them. Only
 /// the list of leases is answered immediately.
-final class HeldRequests implements Lessor, ForwardingLessor.KeyReads {
+final class HeldRequests implements Lessor {
   final Queue<Asked<KeepAlive>> keepAlives = new ArrayDeque<>();
   final Queue<Asked<TimeToLive>> timesToLive = new ArrayDeque<>();
-  final Queue<Asked<List<ByteString>>> keyReads = new ArrayDeque<>();
 
   record Asked<T>(LeaseId lease, Executor loop, Callback<T> callback) {
     void answer(T answer) {
@@ -32,17 +30,12 @@ final class HeldRequests implements Lessor, ForwardingLessor.KeyReads {
   }
 
   @Override
-  public void timeToLive(LeaseId lease, Keys keys, Executor loop, Callback<TimeToLive> callback) {
+  public void timeToLive(LeaseId lease, Executor loop, Callback<TimeToLive> callback) {
     timesToLive.add(new Asked<>(lease, loop, callback));
   }
 
   @Override
   public void leases(Executor loop, Callback<List<LeaseId>> callback) {
     loop.execute(() -> callback.answered(List.of(new LeaseId(99))));
-  }
-
-  @Override
-  public void attachedKeys(LeaseId lease, Executor loop, Callback<List<ByteString>> callback) {
-    keyReads.add(new Asked<>(lease, loop, callback));
   }
 }

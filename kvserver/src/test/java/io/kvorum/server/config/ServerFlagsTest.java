@@ -73,13 +73,15 @@ class ServerFlagsTest {
   }
 
   @Test
-  void memoryForAnswersAndNetwork_parsed_addsUpToTheDirectMemory() {
+  void memoryForAnswersAndNetwork_parsed_leavesAReserveForPeers() {
     MemberConfig.Requests requests =
         run("--kvorum-read-memory-bytes=50000000", "--kvorum-network-memory-bytes=30000000")
             .config()
             .requests();
 
-    assertThat(requests.directMemoryBytes()).isEqualTo(80_000_000);
+    assertThat(requests.clientMemoryBytes(512 << 20)).isEqualTo(30_000_000);
+    assertThat(requests.clientMemoryBytes(80_000_000)).isEqualTo(20_000_000);
+    assertThat(requests.directMemoryBytes()).isGreaterThan(87_500_000 + (32 << 20));
   }
 
   @Test

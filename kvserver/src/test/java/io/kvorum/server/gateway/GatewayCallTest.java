@@ -26,6 +26,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -78,10 +79,12 @@ class GatewayCallTest {
         new ListenPoint.GrpcCalls(
             List.of(new Failing().bindService(), new Endless().bindService()),
             List.of(),
-            List.of());
+            List.of(),
+            UnaryOperator.identity());
     PortLimits limits =
         new PortLimits(
             100,
+            64L << 20,
             100,
             1 << 20,
             new MemberConfig.KeepAlive(Duration.ofSeconds(5), Duration.ofHours(2), Duration.ZERO),

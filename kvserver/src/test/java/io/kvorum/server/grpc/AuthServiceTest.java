@@ -59,7 +59,7 @@ class AuthServiceTest {
 
   /// Turns access control on. Alice has the password `letmein`.
   private void turnOn() throws Exception {
-    ByteString hash = PASSWORDS.hash("letmein").get();
+    ByteString hash = PASSWORDS.hash("letmein", () -> false).get();
     served.apply(
         new AuthRecords()
                 .withRole("reader", may(READ, "a", "b"))
@@ -83,7 +83,8 @@ class AuthServiceTest {
 
     AuthUserAddRequest logged = served.commands.proposed().getFirst().getAuthChange().getUserAdd();
     assertThat(logged.getPassword()).isEmpty();
-    assertThat(PASSWORDS.matches("secret", decoded(logged.getHashedPassword())).get()).isTrue();
+    assertThat(PASSWORDS.matches("secret", decoded(logged.getHashedPassword()), () -> false).get())
+        .isTrue();
   }
 
   @Test

@@ -207,27 +207,23 @@ class CallerRightsTest {
   /// Names of keys are secrets, too.
   @Test
   void keysOfALease_asked_needTheRightToReadThem() {
+    served.lease(7, "a", "d");
     LeaseTimeToLiveRequest request =
         LeaseTimeToLiveRequest.newBuilder().setID(7).setKeys(true).build();
 
     Future<Status> denied =
         Calls.start(
             () -> Calls.failureOf(() -> served.as("alice", leases).leaseTimeToLive(request)));
-    served.lessor.<TimeToLive>next().answer(alive("a", "d"));
+    served.lessor.<TimeToLive>next().answer(new TimeToLive.Alive(5, 10));
     Future<Long> allowed =
         Calls.start(() -> served.as("root", leases).leaseTimeToLive(request).getTTL());
-    served.lessor.<TimeToLive>next().answer(alive("a", "d"));
+    served.lessor.<TimeToLive>next().answer(new TimeToLive.Alive(5, 10));
 
     assertThat(denied)
         .succeedsWithin(20, TimeUnit.SECONDS)
         .extracting(Status::getCode)
         .isEqualTo(DENIED);
     assertThat(allowed).succeedsWithin(20, TimeUnit.SECONDS).isEqualTo(5L);
-  }
-
-  private static TimeToLive alive(String... keys) {
-    return new TimeToLive.Alive(
-        5, 10, List.of(keys).stream().map(ByteString::copyFromUtf8).toList());
   }
 
   @Test

@@ -138,7 +138,8 @@ class LargeRangeTest {
         RequestOp.newBuilder()
             .setRequestRange(ALL.toBuilder().setSortTarget(SortTarget.VALUE))
             .build();
-    TxnRequest both = TxnRequest.newBuilder().addSuccess(all).addSuccess(sorted).build();
+    TxnRequest both =
+        TxnRequest.newBuilder().addSuccess(all).addSuccess(all).addSuccess(sorted).build();
 
     Status status = Calls.failureOf(() -> KVGrpc.newBlockingStub(served.channel()).txn(both));
 

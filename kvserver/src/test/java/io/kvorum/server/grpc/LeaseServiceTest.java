@@ -21,13 +21,11 @@ import io.kvorum.proto.etcd.LeaseStatus;
 import io.kvorum.proto.etcd.LeaseTimeToLiveRequest;
 import io.kvorum.proto.etcd.LeaseTimeToLiveResponse;
 import io.kvorum.server.apply.LeaseFailure;
-import io.kvorum.server.apply.Lessor;
 import io.kvorum.server.apply.Lessor.KeepAlive;
 import io.kvorum.server.apply.Lessor.TimeToLive;
 import io.kvorum.server.auth.AuthRecords;
 import io.kvorum.server.command.Rejection;
 import io.kvorum.server.grpc.ScriptedLessor.Asked;
-import io.kvorum.server.grpc.ScriptedLessor.TimeQuestion;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
@@ -203,10 +201,10 @@ class LeaseServiceTest {
                     LeaseTimeToLiveRequest.newBuilder().setID(7).setKeys(true).build()));
     Asked<TimeToLive> asked = served.lessor.next();
 
-    long revision = served.put("a", "1");
-    asked.answer(new TimeToLive.Alive(41, 60, List.of(bytes("a"), bytes("b"))));
+    long revision = served.lease(7, "b", "a");
+    asked.answer(new TimeToLive.Alive(41, 60));
 
-    assertThat(asked.about()).isEqualTo(new TimeQuestion(new LeaseId(7), Lessor.Keys.INCLUDED));
+    assertThat(asked.about()).isEqualTo(new LeaseId(7));
     assertThat(answer.get())
         .isEqualTo(
             LeaseTimeToLiveResponse.newBuilder()
@@ -217,6 +215,20 @@ class LeaseServiceTest {
                 .addKeys(bytes("a"))
                 .addKeys(bytes("b"))
                 .build());
+  }
+
+  @Test
+  void timeToLive_leaseRevokedBeforeItsKeysAreRead_isAbsent() throws Exception {
+    Future<LeaseTimeToLiveResponse> response =
+        Calls.start(
+            () ->
+                leases.leaseTimeToLive(
+                    LeaseTimeToLiveRequest.newBuilder().setID(7).setKeys(true).build()));
+
+    served.lessor.<TimeToLive>next().answer(new TimeToLive.Alive(41, 60));
+
+    assertThat(response.get().getTTL()).isEqualTo(-1);
+    assertThat(response.get().getGrantedTTL()).isZero();
   }
 
   /// Cases 39 and 40.
@@ -249,7 +261,7 @@ class LeaseServiceTest {
                         leases.leaseTimeToLive(
                             LeaseTimeToLiveRequest.newBuilder().setID(7).setKeys(true).build())));
 
-    served.lessor.<TimeToLive>next().answer(new TimeToLive.Alive(41, 60, List.of(bytes("a"))));
+    served.lessor.<TimeToLive>next().answer(new TimeToLive.Alive(41, 60));
 
     assertThat(answer.get().getDescription()).isEqualTo("etcdserver: user name is empty");
   }

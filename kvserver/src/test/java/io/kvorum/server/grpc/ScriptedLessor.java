@@ -24,17 +24,14 @@ final class ScriptedLessor implements Lessor {
     }
   }
 
-  /// The arguments of a time-to-live request.
-  record TimeQuestion(LeaseId lease, Keys keys) {}
-
   @Override
   public void keepAlive(LeaseId lease, Executor loop, Callback<KeepAlive> callback) {
     asked.add(new Asked<>(lease, loop, callback));
   }
 
   @Override
-  public void timeToLive(LeaseId lease, Keys keys, Executor loop, Callback<TimeToLive> callback) {
-    asked.add(new Asked<>(new TimeQuestion(lease, keys), loop, callback));
+  public void timeToLive(LeaseId lease, Executor loop, Callback<TimeToLive> callback) {
+    asked.add(new Asked<>(lease, loop, callback));
   }
 
   @Override

@@ -11,6 +11,7 @@ import io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.AbstractStub;
 import io.grpc.stub.MetadataUtils;
 import io.kvorum.mvcc.ApplyBatch;
+import io.kvorum.mvcc.LeaseRecord;
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.mvcc.StoreOptions;
 import io.kvorum.mvcc.WriteTxn;
@@ -24,6 +25,7 @@ import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.node.Leadership;
 import io.kvorum.raft.node.RaftStatus;
 import io.kvorum.server.ManualClock;
+import io.kvorum.server.admission.FairExecutor;
 import io.kvorum.server.apply.ClusterState;
 import io.kvorum.server.auth.Passwords;
 import io.kvorum.server.auth.SimpleTokens;
@@ -49,9 +51,10 @@ import io.kvorum.server.grpc.call.StorageQuota;
 import io.kvorum.server.grpc.call.Writes;
 import io.kvorum.server.grpc.range.KvReads;
 import io.kvorum.server.grpc.range.LargeReads;
+import io.kvorum.server.grpc.range.LeaseKeyReads;
 import io.kvorum.server.grpc.range.PairBuffers;
 import io.kvorum.server.grpc.range.RangeStreams;
-import io.kvorum.server.grpc.range.RangeThreads;
+import io.kvorum.server.grpc.range.ReadThreads;
 import io.kvorum.server.read.LinearizableReads;
 import io.kvorum.server.read.ReadFailure;
 import io.kvorum.server.transport.EventLoops;
@@ -115,7 +118,8 @@ final class ServedStore implements AutoCloseable {
   final ReadBudget budget;
   final PairBuffers buffers = new PairBuffers();
   final MvccStore store;
-  final RangeThreads threads;
+  final ExecutorService pool = Executors.newFixedThreadPool(4);
+  final Executor threads = new FairExecutor(pool, System::nanoTime);
 
   /// The callers for which range streams read their chunks.
   final Queue<Caller> streamReaders = new ConcurrentLinkedQueue<>();
@@ -147,9 +151,9 @@ final class ServedStore implements AutoCloseable {
     this.budget = new ReadBudget(limits, clock);
     this.store =
         MvccStore.open(directory, StoreOptions.defaults().withNativeBudgetBytes(64L << 20));
-    this.threads = RangeThreads.start(2, (_, failure) -> failure.printStackTrace());
+
     this.confirmed = new ConfirmedReads(this::whenReady, standing, loops());
-    this.access = new AccessControl(store, tokens, false, confirmed, threads);
+    this.access = new AccessControl(store, tokens, false, confirmed);
     this.hashes = new KeyHashes(store, KeyHashes.Compactions.IGNORED, Throwable::printStackTrace);
     this.snapshots =
         new SnapshotDownloads(
@@ -195,7 +199,8 @@ final class ServedStore implements AutoCloseable {
             headers,
             access,
             loops(),
-            new LeaseService.LeaseGrants(MIN_TTL_SECONDS, new Random(7))),
+            new LeaseService.LeaseGrants(MIN_TTL_SECONDS, new Random(7)),
+            new LeaseService.KeyScans(new LeaseKeyReads(access, largeReads()), threads, threads)),
         new ClusterService(
             () -> MEMBERS,
             new Reconfiguration(MEMBER, ReconfigurationChecks.OFF, 1, this::cluster, connections),
@@ -318,19 +323,23 @@ final class ServedStore implements AutoCloseable {
             access,
             confirmed,
             headers,
-            new LargeReads(access, threads, budget, buffers),
+            largeReads(),
             new RangeStreams(
                 access,
                 read -> threads.execute(() -> readFor(Caller.ofCurrentCall(), read)),
                 headers,
                 loops(),
-                RangeStreams.Limits.of(budget.budgetBytes(), MAX_REQUEST_BYTES),
-                budget),
+                budget,
+                MAX_REQUEST_BYTES),
             _ -> {});
     Compactions compactions =
         new Compactions(
             writes, headers, loops(), () -> store.compactPhysically(store.compactedRevision()));
     return new KvService(MAX_TXN_OPERATIONS, writes, reads, compactions);
+  }
+
+  private LargeReads largeReads() {
+    return new LargeReads(access, new ReadThreads(threads, threads, threads), budget, buffers);
   }
 
   private void readFor(Caller caller, Runnable read) {
@@ -422,11 +431,22 @@ final class ServedStore implements AutoCloseable {
     return put(key, ByteString.copyFromUtf8(value));
   }
 
+  /// Grants a lease, and attaches keys to it. Returns the revision of the keys.
+  long lease(long id, String... keys) {
+    apply(batch -> batch.putLease(new LeaseRecord(id, 60, 60_000, 1)));
+    return write(
+        txn -> {
+          for (String key : keys) {
+            txn.put(ByteString.copyFromUtf8(key), ByteString.EMPTY, id);
+          }
+        });
+  }
+
   void compact(long revision) {
     apply(batch -> batch.compact(revision));
   }
 
-  /// Waits until the threads `range-n` have finished all tasks that they have received.
+  /// Waits until the read threads have finished all tasks that they have received.
   void awaitRangeThreads() {
     CountDownLatch all = new CountDownLatch(4);
     for (int i = 0; i < 4; i++) {
@@ -454,7 +474,8 @@ final class ServedStore implements AutoCloseable {
     channel.shutdownNow();
     server.shutdownNow();
     group.shutdownGracefully(0, 1, TimeUnit.SECONDS).awaitUninterruptibly();
-    threads.close();
+    pool.shutdownNow();
+    pool.close();
     hashes.close();
     backups.shutdownNow();
     backups.close();

@@ -93,6 +93,7 @@ class HttpEndpointsTest {
     PortLimits limits =
         new PortLimits(
             100,
+            64L << 20,
             100,
             1 << 20,
             new MemberConfig.KeepAlive(Duration.ofSeconds(5), Duration.ZERO, Duration.ZERO),

@@ -174,7 +174,7 @@ class ServerMetricsTest {
 
                   @Override
                   public void timeToLive(
-                      LeaseId lease, Keys keys, Executor loop, Callback<TimeToLive> callback) {}
+                      LeaseId lease, Executor loop, Callback<TimeToLive> callback) {}
 
                   @Override
                   public void leases(Executor loop, Callback<List<LeaseId>> callback) {}

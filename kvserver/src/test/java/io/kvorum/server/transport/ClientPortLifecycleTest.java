@@ -153,7 +153,7 @@ class ClientPortLifecycleTest {
   }
 
   @Test
-  void allPlacesTakenBySpeakers_newClient_isRefusedUntilOneLeaves() throws Exception {
+  void allPlacesTakenBySpeakers_newClient_displacesTheOldestIdleOne() throws Exception {
     try (TestPort port = new TestPort(TestPort.withConnections(2), OK);
         Socket first = port.connect();
         Socket second = port.connect()) {
@@ -161,10 +161,11 @@ class ClientPortLifecycleTest {
       assertThat(ask(second)).startsWith("HTTP/1.1 200");
 
       try (Socket third = port.connect()) {
-        assertThat(third.getInputStream().read()).isNegative();
+        assertThat(ask(third)).startsWith("HTTP/1.1 200");
       }
 
-      assertThat(ask(first)).startsWith("HTTP/1.1 200");
+      assertThat(first.getInputStream().read()).isNegative();
+      assertThat(ask(second)).startsWith("HTTP/1.1 200");
     }
   }
 
@@ -326,7 +327,7 @@ class ClientPortLifecycleTest {
   void current_outsideTheLoops_isAProgrammingError() throws Exception {
     try (NettyEventLoops loops = NettyEventLoops.start(2)) {
       AtomicReference<Executor> seen = new AtomicReference<>();
-      var loop = loops.serving().next();
+      var loop = loops.group().next();
       loop.submit(() -> seen.set(loops.current())).sync();
 
       assertThat(seen.get()).isSameAs(loop);

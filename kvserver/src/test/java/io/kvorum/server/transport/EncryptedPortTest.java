@@ -21,7 +21,6 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
@@ -77,23 +76,7 @@ class EncryptedPortTest {
   }
 
   @Test
-  void servingLoopIsBusy_clientConnects_handshakeEndsAndTheRequestWaits() throws Exception {
-    CompletableFuture<Void> isFree = new CompletableFuture<>();
-    port.loops().serving().execute(isFree::join);
-
-    try (SSLSocket socket = connect(contextOf(authority.certificateOf("client")))) {
-      socket.startHandshake();
-      socket.getOutputStream().write(GET.getBytes(StandardCharsets.US_ASCII));
-      isFree.complete(null);
-
-      assertThat(answerOn(socket)).startsWith("HTTP/1.1 200 ");
-    } finally {
-      isFree.complete(null);
-    }
-  }
-
-  @Test
-  void largeFirstRequest_arrivesWhileTheConnectionChangesItsLoop_isComplete() throws Exception {
+  void largeFirstRequest_followsTheHandshakeAtOnce_isComplete() throws Exception {
     SSLContext client = contextOf(authority.certificateOf("client"));
     String request =
         "POST /size HTTP/1.1\r\nHost: h\r\nConnection: close\r\nContent-Length: 700001\r\n\r\n"

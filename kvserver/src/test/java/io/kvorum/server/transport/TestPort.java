@@ -24,6 +24,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
+import java.util.function.UnaryOperator;
 
 /// A client port on an ephemeral address with a small service behind it: `Put` answers the length
 /// of its value as revision, at once or, if it is [#held], once released; `Watch` echoes an empty
@@ -32,6 +33,7 @@ final class TestPort implements AutoCloseable {
   static final PortLimits LIMITS =
       new PortLimits(
           1_000,
+          64L << 20,
           1_000,
           2 << 20,
           new MemberConfig.KeepAlive(Duration.ofSeconds(5), Duration.ofHours(2), Duration.ZERO),
@@ -68,7 +70,10 @@ final class TestPort implements AutoCloseable {
       throws PortFailure {
     ListenPoint.GrpcCalls calls =
         new ListenPoint.GrpcCalls(
-            List.of(puts.bindService(), new Watches().bindService()), List.of(), List.of());
+            List.of(puts.bindService(), new Watches().bindService()),
+            List.of(),
+            List.of(),
+            UnaryOperator.identity());
     port = ClientPort.open(limits, loops, tls, List.of(new ListenPoint(url, calls, http)));
   }
 
@@ -92,6 +97,7 @@ final class TestPort implements AutoCloseable {
   static PortLimits withGrace(Duration grace) {
     return new PortLimits(
         LIMITS.maxConnections(),
+        64L << 20,
         LIMITS.maxStreamsPerConnection(),
         LIMITS.maxMessageBytes(),
         LIMITS.keepAlive(),
@@ -103,6 +109,7 @@ final class TestPort implements AutoCloseable {
   static PortLimits withGreeting(Duration greeting) {
     return new PortLimits(
         LIMITS.maxConnections(),
+        64L << 20,
         LIMITS.maxStreamsPerConnection(),
         LIMITS.maxMessageBytes(),
         LIMITS.keepAlive(),
@@ -114,6 +121,7 @@ final class TestPort implements AutoCloseable {
   static PortLimits withConnections(int maxConnections) {
     return new PortLimits(
         maxConnections,
+        64L << 20,
         LIMITS.maxStreamsPerConnection(),
         LIMITS.maxMessageBytes(),
         LIMITS.keepAlive(),

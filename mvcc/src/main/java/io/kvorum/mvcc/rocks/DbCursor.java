@@ -52,6 +52,7 @@ final class DbCursor implements RowCursor {
     try {
       iterator.status();
     } catch (RocksDBException e) {
+      ReadLimit.abortIfReached(e);
       throw StorageFailure.of("scan", e);
     }
     return false;

@@ -2,6 +2,7 @@ package io.kvorum.mvcc.rocks;
 
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.ReadOptions;
+import org.rocksdb.ReadTier;
 import org.rocksdb.Snapshot;
 
 /// The state at one batch boundary, which later writes do not change. Any number of threads may
@@ -11,12 +12,14 @@ public final class PinnedView implements StateView, AutoCloseable {
   private final StateDb db;
   private final Snapshot snapshot;
   private final ReadOptions pointReads;
+  private final ReadOptions memoryReads;
 
   PinnedView(StateDb db, Snapshot snapshot) {
     db.retain();
     this.db = db;
     this.snapshot = snapshot;
     this.pointReads = new ReadOptions().setSnapshot(snapshot);
+    this.memoryReads = new ReadOptions(pointReads).setReadTier(ReadTier.BLOCK_CACHE_TIER);
   }
 
   @Override
@@ -45,6 +48,12 @@ public final class PinnedView implements StateView, AutoCloseable {
     };
   }
 
+  /// The same state, for one thread and a limited amount of work. Valid as long as this view.
+  public StateView limitedTo(ReadLimit limit) {
+    return new LimitedView(
+        db, limit.tier() == ReadLimit.Tier.MEMORY ? memoryReads : pointReads, limit);
+  }
+
   /// The entries of one main revision, for a read that may take long (see [RevisionEntries]). Must
   /// be closed before this view.
   public RevisionEntries revision(long main) {
@@ -64,6 +73,7 @@ public final class PinnedView implements StateView, AutoCloseable {
   @Override
   public void close() {
     pointReads.close();
+    memoryReads.close();
     db.releaseSnapshot(snapshot);
     db.release();
   }

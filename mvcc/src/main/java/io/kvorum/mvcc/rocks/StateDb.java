@@ -206,6 +206,7 @@ public final class StateDb implements AutoCloseable {
     try {
       return db.get(handle(family), options, key);
     } catch (RocksDBException e) {
+      ReadLimit.abortIfReached(e);
       throw StorageFailure.of("read", e);
     }
   }
@@ -220,7 +221,8 @@ public final class StateDb implements AutoCloseable {
     return scan(family, from, end, snapshot, new ReadOptions().setFillCache(false));
   }
 
-  private DbCursor scan(
+  /// The cursor owns `options`.
+  DbCursor scan(
       Family family,
       byte[] from,
       byte @Nullable [] end,

@@ -1,5 +1,6 @@
 package io.kvorum.mvcc.watch;
 
+import com.google.protobuf.ByteString;
 import io.kvorum.mvcc.KeyRange;
 import io.kvorum.mvcc.watch.WatchCreate.Start;
 import io.kvorum.mvcc.watch.WatchMessage.Refused.Reason;
@@ -20,12 +21,15 @@ public final class WatchStream {
   /// Revision 1 is the empty store and has no events.
   private static final long FIRST_CHANGED_REVISION = 2;
 
+  private static final int WATCHER_BYTES = 384;
+
   private final WatchLoop loop;
   private final WatchSink sink;
   private final Cohorts cohorts;
   // In creation order. A watcher that a compaction has ended stays until its client cancels it.
   private final Map<Long, Watcher> watchers = new LinkedHashMap<>();
   private final WatchCounts.Share counted;
+  private long rangeBytes;
   private long nextId;
   private boolean closed;
   private boolean reserved;
@@ -57,6 +61,7 @@ public final class WatchStream {
                   this, takeId(request), request, Math.max(start, FIRST_CHANGED_REVISION), start);
         };
     watchers.put(watcher.id(), watcher);
+    rangeBytes += sizeOf(watcher.range());
     sink.send(new WatchMessage.Created(watcher.id(), head));
     long compacted = loop.newest().compacted();
     if (request.start() instanceof Start.At(long start) && start < compacted) {
@@ -97,9 +102,9 @@ public final class WatchStream {
     loop.enter(
         this,
         () -> {
-          Watcher watcher = watchers.remove(watchId);
+          Watcher watcher = watchers.get(watchId);
           if (watcher != null) {
-            cohorts.remove(watcher);
+            remove(watcher);
             sink.send(new WatchMessage.Cancelled(watchId, loop.storeHead()));
           }
         });
@@ -137,9 +142,29 @@ public final class WatchStream {
   }
 
   private void end(Watcher watcher, String reason) {
+    remove(watcher);
+    sink.send(new WatchMessage.Denied(OptionalLong.of(watcher.id()), reason, loop.storeHead()));
+  }
+
+  private void remove(Watcher watcher) {
     watchers.remove(watcher.id());
     cohorts.remove(watcher);
-    sink.send(new WatchMessage.Denied(OptionalLong.of(watcher.id()), reason, loop.storeHead()));
+    rangeBytes -= sizeOf(watcher.range());
+  }
+
+  /// Estimates the heap that the watchers of this stream take.
+  public long heapBytes() {
+    return (long) watchers.size() * WATCHER_BYTES + rangeBytes;
+  }
+
+  /// Estimates the heap that one more watcher of this range would take.
+  public static long heapBytesOf(KeyRange range) {
+    return WATCHER_BYTES + sizeOf(range);
+  }
+
+  /// The bounds are held by the watcher, and again by the index.
+  private static long sizeOf(KeyRange range) {
+    return 2L * (range.start().size() + range.end().map(ByteString::size).orElse(0));
   }
 
   /// What a watcher watches; empty if there is no such watcher.

@@ -5,6 +5,8 @@ import io.grpc.Context;
 import io.grpc.Status;
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.mvcc.ReadTxn;
+import io.kvorum.mvcc.rocks.ReadLimit;
+import io.kvorum.server.admission.CallAccount;
 import io.kvorum.server.auth.AuthState;
 import io.kvorum.server.auth.AuthState.LeasedKeys;
 import io.kvorum.server.auth.RequiredAccess;
@@ -13,7 +15,6 @@ import io.kvorum.server.command.AuthRefusal;
 import io.kvorum.server.command.Requester;
 import java.util.Optional;
 import java.util.concurrent.Executor;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
 
 /// Finds out who makes a call, and whether he may do what he asks for (decision 28). The services
@@ -21,27 +22,24 @@ import java.util.function.Consumer;
 ///
 /// Methods that concern the current call must run in its gRPC context. Safe for any thread.
 public final class AccessControl {
+  /// What a read may do on an event loop: about 20 µs of work, and no disk I/O.
+  public static final ReadLimit INLINE = new ReadLimit(ReadLimit.Tier.MEMORY, 20, 64 << 10, 64);
+
   private static final Optional<Requester> NOBODY = Optional.of(Requester.NOBODY);
 
   private final MvccStore store;
   private final Tokens tokens;
   private final boolean acceptsCertificates;
   private final ConfirmedReads confirmed;
-  private final Executor threads;
 
   /// @param acceptsCertificates whether the common name of a client's certificate is its user name
-  /// @param threads examine the keys of leases, of which there may be many
+
   public AccessControl(
-      MvccStore store,
-      Tokens tokens,
-      boolean acceptsCertificates,
-      ConfirmedReads confirmed,
-      Executor threads) {
+      MvccStore store, Tokens tokens, boolean acceptsCertificates, ConfirmedReads confirmed) {
     this.store = store;
     this.tokens = tokens;
     this.acceptsCertificates = acceptsCertificates;
     this.confirmed = confirmed;
-    this.threads = threads;
   }
 
   /// The users and roles that readers see now.
@@ -63,6 +61,16 @@ public final class AccessControl {
   Optional<Requester> requester() {
     AuthState state = state();
     return state.isEnabled() ? requester(Caller.ofCurrentCall(), state) : NOBODY;
+  }
+
+  /// Attributes the current call to the user who owns its token, if it has a valid one.
+  void identify(CallAccount account) {
+    Optional<String> token = Caller.ofCurrentCall().token();
+    if (token.isPresent()) {
+      account.authenticate(
+          token.get(),
+          () -> tokens.owner(token.get(), state().revision()).map(Requester.User::name));
+    }
   }
 
   /// Returns who a caller is, for the users and roles in `state`. Empty if his token is not valid.
@@ -129,9 +137,14 @@ public final class AccessControl {
         (lease, condition) -> pinned.allAttached(lease.value(), condition));
   }
 
-  /// Like [#refusal(RequiredAccess)], where the keys of leases are already known.
-  public Optional<AuthRefusal> refusal(AuthState state, RequiredAccess access, LeasedKeys leased) {
-    return refusal(Caller.ofCurrentCall(), state, access, leased);
+  /// Like [#refusal(RequiredAccess)], for a request that does not concern leases.
+  public Optional<AuthRefusal> refusal(AuthState state, RequiredAccess access) {
+    return refusal(Caller.ofCurrentCall(), state, access, (_, _) -> false);
+  }
+
+  /// Like [#refusal(RequiredAccess)], for a state that the caller has pinned.
+  public Optional<AuthRefusal> refusal(ReadTxn pinned, RequiredAccess access) {
+    return refusal(Caller.ofCurrentCall(), pinned, access);
   }
 
   private Optional<AuthRefusal> refusal(
@@ -147,26 +160,42 @@ public final class AccessControl {
     confirmed.whenConfirmed(then, failure);
   }
 
-  /// Finds out whether the current call may do something with the keys of leases, and continues on
-  /// `loop`, without the context of the call.
-  public void judge(
-      RequiredAccess access, Executor loop, Runnable allowed, Consumer<Status> refused) {
-    if (refusal(RequiredAccess.ROOT).isEmpty()) {
-      allowed.run();
-      return;
+  /// Authorizes the current call for the keys of leases, and continues on `loop`, in the context of
+  /// the call. If there are more than a few keys, they are examined on `threads`.
+  public void authorizeLeases(
+      RequiredAccess.Leases access,
+      Executor threads,
+      Executor loop,
+      Runnable allowed,
+      Consumer<Status> refused) {
+    Consumer<Optional<AuthRefusal>> proceed =
+        refusal ->
+            refusal.ifPresentOrElse(why -> refused.accept(GrpcErrors.statusOf(why)), allowed);
+    Optional<AuthRefusal> refusal = Optional.empty();
+    if (isOn()) {
+      try (ReadTxn newest = store.read()) {
+        newest.limitTo(INLINE);
+        refusal = refusal(newest, access);
+      } catch (ReadLimit.Exceeded _) {
+        authorizeOn(threads, access, Context.current().fixedContextExecutor(loop), proceed);
+        return;
+      }
     }
-    try {
-      threads.execute(
-          () -> {
+    proceed.accept(refusal);
+  }
+
+  private void authorizeOn(
+      Executor threads,
+      RequiredAccess access,
+      Executor loop,
+      Consumer<Optional<AuthRefusal>> proceed) {
+    threads.execute(
+        () -> {
+          if (!CallAccount.current().hasEnded()) {
             Optional<AuthRefusal> refusal = refusal(access);
-            loop.execute(
-                () ->
-                    refusal.ifPresentOrElse(
-                        why -> refused.accept(GrpcErrors.statusOf(why)), allowed));
-          });
-    } catch (RejectedExecutionException _) {
-      refused.accept(GrpcErrors.TOO_MANY_REQUESTS);
-    }
+            loop.execute(() -> proceed.accept(refusal));
+          }
+        });
   }
 
   /// Pins the newest state of the store for a range or a transaction of the current call. The
@@ -193,8 +222,8 @@ public final class AccessControl {
     return pinned;
   }
 
-  /// Pins the newest state of the store, to complete the answer to a command. It was judged when it
-  /// was applied.
+  /// Pins the newest state of the store for a read that is authorized separately: by the applier,
+  /// or with [#refusal(ReadTxn, RequiredAccess)].
   public ReadTxn pinForAnswer() {
     return store.read();
   }

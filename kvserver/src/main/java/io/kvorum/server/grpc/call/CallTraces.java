@@ -164,7 +164,7 @@ public final class CallTraces implements ServerInterceptor, AutoCloseable {
         Contexts.interceptCall(context, traced, headers, next)) {
       @Override
       public void onMessage(Q message) {
-        if (message instanceof Decoded.Message(var request)) {
+        if (message instanceof Decoded.Message(var request, _)) {
           RequestSpans.of(method, request, name -> within(span, name))
               .map(SpanBuilder::startSpan)
               .ifPresent(

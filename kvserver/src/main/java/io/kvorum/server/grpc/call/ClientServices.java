@@ -44,6 +44,12 @@ public final class ClientServices {
     return served.stream().map(this::bind).toList();
   }
 
+  /// Makes a service that the transport adds, such as reflection, decode its requests within the
+  /// same limits as the others.
+  public ServerServiceDefinition decoding(ServerServiceDefinition service) {
+    return decoding.under(service);
+  }
+
   /// Returns an interceptor for all services of a port, including those that the transport adds. It
   /// refuses methods without a [CallRule] if access control is on. On a learner it refuses health
   /// checks, as etcd does, so clients that check the health choose another member.

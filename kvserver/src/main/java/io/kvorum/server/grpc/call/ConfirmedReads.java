@@ -2,6 +2,7 @@ package io.kvorum.server.grpc.call;
 
 import io.grpc.Context;
 import io.grpc.Status;
+import io.kvorum.server.admission.CallAccount;
 import io.kvorum.server.read.LinearizableReads;
 import io.kvorum.server.read.LinearizableReads.Need;
 import io.kvorum.server.read.ReadFailure;
@@ -58,22 +59,26 @@ public final class ConfirmedReads {
       return;
     }
     Context call = Context.current();
+    CallAccount account = CallAccount.current();
+    account.retain(); // the request stays in memory even if the call is cancelled
     gate.whenReady(
         loops.current(),
         need,
         new LinearizableReads.Callback() {
           @Override
           public void ready() {
-            call.run(() -> read.accept(0));
+            pastReady(0);
           }
 
           @Override
           public void pastReady(long revision) {
+            account.release();
             call.run(() -> read.accept(revision));
           }
 
           @Override
           public void failed(ReadFailure reason) {
+            account.release();
             failure.accept(GrpcErrors.statusOf(reason));
           }
         });

@@ -53,6 +53,11 @@ public final class GrpcErrors {
   private static final Status KEY_NOT_FOUND = invalid("etcdserver: key not found");
   public static final Status TOO_MANY_REQUESTS =
       Status.RESOURCE_EXHAUSTED.withDescription("etcdserver: too many requests");
+  static final Status REQUEST_TOO_LARGE = invalid("etcdserver: request is too large");
+  static final Status CONNECTION_CLOSED =
+      Status.UNAVAILABLE.withDescription("kvorum: the connection is being closed");
+  static final Status REQUEST_INCOMPLETE =
+      Status.DEADLINE_EXCEEDED.withDescription("kvorum: the request did not arrive in time");
   public static final Status TOO_MANY_SNAPSHOTS =
       Status.RESOURCE_EXHAUSTED.withDescription(
           "kvorum: this member already sends as many snapshots as it may; try again later");
@@ -184,7 +189,7 @@ public final class GrpcErrors {
       case ProposalFailure.ChangeRefused(var refusal) -> statusOf(refusal);
       case ProposalFailure.MembersOutdated _ ->
           refused("kvorum: not possible until every member runs and supports users and roles");
-      case ProposalFailure.RequestTooLarge _ -> invalid("etcdserver: request is too large");
+      case ProposalFailure.RequestTooLarge _ -> REQUEST_TOO_LARGE;
       case ProposalFailure.StoppedBefore _, ProposalFailure.StoppedAfter _ -> STOPPED;
       case ProposalFailure.Overtaken _ -> TIMED_OUT;
       case ProposalFailure.TimedOut(var suspicion) ->

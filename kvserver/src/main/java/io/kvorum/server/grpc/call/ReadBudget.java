@@ -1,28 +1,50 @@
 package io.kvorum.server.grpc.call;
 
+import static java.util.stream.Collectors.groupingBy;
+import static java.util.stream.Collectors.toSet;
+
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.kvorum.invariant.Invariant;
+import io.kvorum.server.admission.CallAccount;
+import io.kvorum.server.admission.ClientId;
+import io.kvorum.server.admission.ConnectionAccount;
+import io.kvorum.server.admission.FairQueue;
+import io.kvorum.server.admission.Tenant;
 import java.time.Duration;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Deque;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
 
-/// Limits the memory that the large answers to all clients hold at the same time. Ranges have one
+/// Limits the memory that the large responses to all clients hold at the same time. Ranges have one
 /// budget, and watches another.
 ///
-/// An answer reserves memory for its whole size before its first byte is made. It releases the
-/// memory when it has been sent or its call has ended. If there is not enough memory, the answer
-/// waits. Waiting answers are served in the order of their arrival, so small answers cannot starve
-/// a large one. [Limits] bounds how many answers wait, how long they wait, and how long they hold
-/// memory.
+/// A response reserves memory for its whole size before its first byte is built, and releases it
+/// when it has been sent or its call has ended. If there is not enough memory, it waits, and
+/// clients take turns by the number of bytes that they were granted. While responses are waiting,
+/// the budget preempts holders that have stopped reading, and those that crowd out other clients.
 ///
-/// Safe for any thread. The methods of a [Holder] are called without the lock, on the thread that
-/// caused the change.
+/// Thread-safe. The methods of a [Holder] are called without the lock, on the thread that caused
+/// the change.
 public final class ReadBudget {
+  /// How many responses that exceed the whole budget can be streamed at the same time.
+  public static final int MAX_STREAMED = 2;
+
+  /// A connection has stalled if it reads less than [#MIN_PROGRESS_BYTES] in this time.
+  private static final long STALL_NANOS = TimeUnit.SECONDS.toNanos(2);
+
+  private static final long MIN_PROGRESS_BYTES = 256 << 10;
+
+  /// How long a client may hold several reservations while another client waits for its first.
+  private static final long CROWDING_NANOS = TimeUnit.SECONDS.toNanos(4);
+
   private final Limits limits;
   private final LongSupplier nanoClock;
   private final Object lock = new Object();
@@ -31,7 +53,14 @@ public final class ReadBudget {
   private long reservedBytes;
 
   @GuardedBy("lock")
-  private final Deque<Reservation> waiting = new ArrayDeque<>();
+  private long reservedHeapBytes;
+
+  @GuardedBy("lock")
+  private final FairQueue<Reservation> queue = new FairQueue<>();
+
+  /// The entries of `queue`, the oldest first.
+  @GuardedBy("lock")
+  private final Map<Reservation, FairQueue<Reservation>.Entry> waiting = new LinkedHashMap<>();
 
   @GuardedBy("lock")
   private final Set<Reservation> held = new LinkedHashSet<>();
@@ -43,20 +72,23 @@ public final class ReadBudget {
 
   /// The limits of the budget.
   ///
-  /// @param budgetBytes the memory for all large answers together
-  /// @param maxWaiting how many answers may wait for memory; further ones are refused
-  /// @param maxWait how long an answer may wait for memory. This matters only for clients without a
-  ///   deadline of their own, because a cancelled call leaves the queue
-  /// @param holdGrace the time that every answer has to be sent, whatever its size
-  /// @param minBytesPerSecond the lowest rate at which a client may read. It gives larger answers
+  /// @param budgetBytes the network buffers of all large responses together
+  /// @param heapBytes the heap of those that must be built in one piece, such as sorted ranges
+  /// @param maxWaiting how many responses may wait for memory. Beyond that, the client with the
+  ///   most of them loses its newest
+  /// @param maxWait how long a response may wait for memory. This matters only for clients without
+  ///   a deadline of their own, because a cancelled call leaves the queue
+  /// @param holdGrace the time that every response has to be sent, whatever its size
+  /// @param minBytesPerSecond the lowest rate at which a client may read. It gives larger responses
   ///   more time in addition to `holdGrace`
   public record Limits(
       long budgetBytes,
+      long heapBytes,
       int maxWaiting,
       Duration maxWait,
       Duration holdGrace,
       long minBytesPerSecond) {
-    private static final int MAX_WAITING = 256;
+    private static final int MAX_WAITING = 1_024;
     private static final Duration MAX_WAIT = Duration.ofMinutes(5);
     private static final Duration HOLD_GRACE = Duration.ofSeconds(30);
     private static final Duration WATCH_HOLD_GRACE = Duration.ofSeconds(5);
@@ -67,20 +99,19 @@ public final class ReadBudget {
       Invariant.check(minBytesPerSecond > 0, "%d bytes per second", minBytesPerSecond);
     }
 
-    /// Returns the usual limits for a budget of this size.
+    /// Returns the usual limits for a budget of this size, with a quarter of the JVM's heap.
     public static Limits ofBytes(long budgetBytes) {
-      return new Limits(budgetBytes, MAX_WAITING, MAX_WAIT, HOLD_GRACE, MIN_BYTES_PER_SECOND);
+      long heapBytes = Runtime.getRuntime().maxMemory() / 4;
+      return new Limits(
+          budgetBytes, heapBytes, MAX_WAITING, MAX_WAIT, HOLD_GRACE, MIN_BYTES_PER_SECOND);
     }
 
     /// Returns the limits for watches, which are never refused. Each call has at most one place in
     /// the queue, and its events stay in the store meanwhile. Larger responses get no extra time.
     public static Limits ofWatches(long budgetBytes) {
-      Duration forEver = Duration.ofNanos(Long.MAX_VALUE);
-      return new Limits(budgetBytes, Integer.MAX_VALUE, forEver, WATCH_HOLD_GRACE, Long.MAX_VALUE);
-    }
-
-    long maxWaitNanos() {
-      return maxWait.toNanos();
+      Duration forever = Duration.ofNanos(Long.MAX_VALUE);
+      return new Limits(
+          budgetBytes, 0, Integer.MAX_VALUE, forever, WATCH_HOLD_GRACE, Long.MAX_VALUE);
     }
 
     long maxHoldNanos(long bytes) {
@@ -88,14 +119,26 @@ public final class ReadBudget {
     }
   }
 
-  /// Why an answer got no memory.
-  public enum Refusal {
-    /// It is larger than the whole budget.
-    NEVER_FITS,
-    /// Too many answers wait already.
-    QUEUE_FULL,
-    /// It has waited for as long as an answer may.
-    WAITED_TOO_LONG
+  /// What a response needs.
+  ///
+  /// @param bytes its encoded size
+  /// @param heapBytes the heap that building it takes. Zero if it is encoded in chunks, straight
+  ///   from the store
+  public record Size(long bytes, long heapBytes) {
+    public static final Size ZERO = new Size(0, 0);
+
+    public Size plus(Size other) {
+      return new Size(bytes + other.bytes, heapBytes + other.heapBytes);
+    }
+  }
+
+  /// Why a response got no memory.
+  public sealed interface Refusal {
+    /// It needs more than there is in all.
+    record NeverFits(long bytes, long limitBytes) implements Refusal {}
+
+    /// Too many responses are waiting, or this one has waited too long.
+    record Overloaded() implements Refusal {}
   }
 
   /// The owner of a reservation. It is told whether the reservation is granted or refused, and
@@ -109,76 +152,104 @@ public final class ReadBudget {
     void overdue();
   }
 
-  /// Requests `bytes` of memory. The holder may be called before this method returns. It must
-  /// release the reservation in any case, even if it is refused.
-  public Reservation reserve(long bytes, Holder holder) {
-    Invariant.check(bytes > 0, "a reservation of %d bytes", bytes);
-    Reservation reservation = new Reservation(bytes, bytes, holder, nanoClock.getAsLong());
+  /// Whether a response is larger than the budget, and can instead be streamed while it is built.
+  public boolean isStreamed(Size size) {
+    return size.heapBytes() == 0 && size.bytes() > limits.budgetBytes();
+  }
+
+  /// Requests the memory for a response to `call`. The holder may be called before this method
+  /// returns. It must release the reservation in any case, even if it is refused.
+  ///
+  /// A [streamed][#isStreamed] response needs little memory, but it occupies a thread while its
+  /// client reads. It reserves so much that no more than [#MAX_STREAMED] run at once.
+  public Reservation reserve(CallAccount call, Size size, Holder holder) {
+    Invariant.check(size.bytes() > 0, "a reservation of %d bytes", size.bytes());
+    long bytes = isStreamed(size) ? limits.budgetBytes() / MAX_STREAMED : size.bytes();
+    Reservation reservation = new Reservation(call, size, bytes, holder);
     if (bytes > limits.budgetBytes()) {
-      holder.refused(Refusal.NEVER_FITS);
-      return reservation;
-    }
-    return queued(reservation);
-  }
-
-  /// Requests memory for an answer of `bytes` that is larger than the budget and is therefore sent
-  /// in slices. It reserves half of the budget, which is more than such an answer needs. But each
-  /// of these answers occupies a thread while its client reads, and this way there are at most two
-  /// of them.
-  public Reservation reserveForSlices(long bytes, Holder holder) {
-    return queued(new Reservation(limits.budgetBytes() / 2, bytes, holder, nanoClock.getAsLong()));
-  }
-
-  private Reservation queued(Reservation reservation) {
-    Holder holder = reservation.holder;
-    boolean full;
-    boolean granted;
-    synchronized (lock) {
-      granted = waiting.isEmpty() && take(reservation);
-      full = !granted && waiting.size() >= limits.maxWaiting();
-      if (!granted && !full) {
-        waiting.add(reservation);
-      }
-    }
-    if (granted) {
-      holder.granted(reservation);
-    } else if (full) {
-      holder.refused(Refusal.QUEUE_FULL);
+      holder.refused(new Refusal.NeverFits(bytes, limits.budgetBytes()));
+    } else if (size.heapBytes() > limits.heapBytes()) {
+      holder.refused(new Refusal.NeverFits(size.heapBytes(), limits.heapBytes()));
+    } else {
+      enqueue(reservation);
     }
     return reservation;
   }
 
-  /// Refuses answers that have waited for too long, and notifies holders that have held memory for
-  /// too long. One timer calls this method about once per second.
+  private void enqueue(Reservation reservation) {
+    List<Reservation> granted;
+    List<Reservation> surplus = List.of();
+    synchronized (lock) {
+      waiting.put(reservation, queue.add(reservation.client, reservation));
+      granted = grantWaiting();
+      if (waiting.size() > limits.maxWaiting()) {
+        surplus = List.of(queue.lastOfLongestBacklog().item());
+        surplus.forEach(this::dequeue);
+      }
+    }
+    notifyHolders(granted, surplus);
+  }
+
+  /// Refuses responses that have waited for too long, and notifies the holders that must give their
+  /// memory back. Called a few times per second.
   public void tick() {
     long now = nanoClock.getAsLong();
-    List<Reservation> late = new ArrayList<>();
-    List<Reservation> overdue = new ArrayList<>();
+    List<Reservation> late;
     List<Reservation> granted;
+    Set<Reservation> overdue = new LinkedHashSet<>();
     synchronized (lock) {
-      while (!waiting.isEmpty() && now - waiting.peek().sinceNanos >= limits.maxWaitNanos()) {
-        late.add(waiting.remove());
-      }
+      late =
+          waiting.keySet().stream()
+              .takeWhile(oldest -> now - oldest.sinceNanos >= limits.maxWait().toNanos())
+              .toList();
+      late.forEach(this::dequeue);
+      granted = grantWaiting();
       for (Reservation reservation : held) {
-        if (now - reservation.sinceNanos >= limits.maxHoldNanos(reservation.answerBytes)) {
+        if ((reservation.hasStalled(now) && !waiting.isEmpty())
+            || now - reservation.sinceNanos >= limits.maxHoldNanos(reservation.size.bytes())) {
           overdue.add(reservation);
         }
       }
-      granted = grantWaiting();
+      crowding(now).ifPresent(overdue::add);
     }
-    late.forEach(reservation -> reservation.holder.refused(Refusal.WAITED_TOO_LONG));
+    notifyHolders(granted, late);
     overdue.forEach(reservation -> reservation.holder.overdue());
-    granted.forEach(reservation -> reservation.holder.granted(reservation));
   }
 
-  /// The memory that is reserved for answers that are being made or sent.
+  /// If a client that holds nothing has been kept waiting, returns the oldest reservation of one
+  /// that holds several. Other tenants count as a whole, and its own tenant by connection.
+  @GuardedBy("lock")
+  private Optional<Reservation> crowding(long now) {
+    if (waiting.isEmpty()) {
+      return Optional.empty();
+    }
+    Set<ClientId> holders = held.stream().map(each -> each.client).collect(toSet());
+    Optional<Tenant> starved =
+        waiting.keySet().stream()
+            .takeWhile(oldest -> now - oldest.sinceNanos >= CROWDING_NANOS)
+            .filter(each -> !holders.contains(each.client))
+            .findFirst()
+            .map(each -> each.client.tenant());
+    if (starved.isEmpty()) {
+      return Optional.empty();
+    }
+    Function<Reservation, Object> owner =
+        each -> each.client.tenant().equals(starved.get()) ? each.client : each.client.tenant();
+    return held.stream().collect(groupingBy(owner)).values().stream()
+        .filter(several -> several.size() > 1)
+        .max(Comparator.comparingLong(all -> all.stream().mapToLong(each -> each.bytes).sum()))
+        .map(List::getFirst)
+        .filter(oldest -> now - oldest.sinceNanos >= CROWDING_NANOS);
+  }
+
+  /// The memory that is reserved for responses that are being built or sent.
   public long reservedBytes() {
     synchronized (lock) {
       return reservedBytes;
     }
   }
 
-  /// How many answers wait for memory.
+  /// How many responses wait for memory.
   public int waitingCount() {
     synchronized (lock) {
       return waiting.size();
@@ -189,41 +260,83 @@ public final class ReadBudget {
     return limits.budgetBytes();
   }
 
-  @GuardedBy("lock")
-  private boolean take(Reservation reservation) {
-    if (reservation.bytes > limits.budgetBytes() - reservedBytes) {
-      return false;
+  private void dequeue(Reservation reservation) {
+    synchronized (lock) {
+      FairQueue<Reservation>.Entry entry = waiting.remove(reservation);
+      if (entry != null) {
+        queue.remove(entry);
+      }
     }
-    reservedBytes += reservation.bytes;
-    reservation.sinceNanos = nanoClock.getAsLong();
-    held.add(reservation);
-    return true;
   }
 
+  /// Grants in fair order until a response does not fit. Smaller ones do not overtake it, because
+  /// they could starve it.
   @GuardedBy("lock")
   private List<Reservation> grantWaiting() {
     List<Reservation> granted = new ArrayList<>();
-    while (!waiting.isEmpty() && take(waiting.peek())) {
-      granted.add(waiting.remove());
+    while (!queue.isEmpty() && fits(queue.peek().item())) {
+      FairQueue<Reservation>.Entry entry = queue.take();
+      Reservation next = entry.item();
+      queue.complete(entry, next.size.bytes());
+      waiting.remove(next);
+      held.add(next);
+      account(next, 1);
+      next.sinceNanos = nanoClock.getAsLong();
+      next.recordProgress(next.sinceNanos);
+      granted.add(next);
     }
     return granted;
   }
 
-  /// The memory that one answer has reserved or waits for.
+  @GuardedBy("lock")
+  private boolean fits(Reservation next) {
+    return next.bytes <= limits.budgetBytes() - reservedBytes
+        && next.size.heapBytes() <= limits.heapBytes() - reservedHeapBytes;
+  }
+
+  @GuardedBy("lock")
+  private void account(Reservation reservation, int sign) {
+    reservedBytes += sign * reservation.bytes;
+    reservedHeapBytes += sign * reservation.size.heapBytes();
+    reservation.connection.prepay(sign * reservation.bytes);
+  }
+
+  private static void notifyHolders(List<Reservation> granted, List<Reservation> refused) {
+    refused.forEach(reservation -> reservation.holder.refused(new Refusal.Overloaded()));
+    granted.forEach(reservation -> reservation.holder.granted(reservation));
+  }
+
+  /// The memory that one response has reserved or waits for. Its state is guarded by `lock`.
   public final class Reservation {
+    private final ClientId client;
+    private final ConnectionAccount connection;
+    private final Size size;
     private final long bytes;
-    private final long answerBytes;
     private final Holder holder;
+    private long sinceNanos = nanoClock.getAsLong(); // when it began to wait, or was granted
+    private long progressNanos;
+    private long freedBytesAtProgress;
 
-    /// The time when it began to wait, and after the grant the time of the grant. Guarded by
-    /// `lock`.
-    private long sinceNanos;
-
-    private Reservation(long bytes, long answerBytes, Holder holder, long sinceNanos) {
+    private Reservation(CallAccount call, Size size, long bytes, Holder holder) {
+      this.client = call.client();
+      this.connection = call.connection();
+      this.size = size;
       this.bytes = bytes;
-      this.answerBytes = answerBytes;
       this.holder = holder;
-      this.sinceNanos = sinceNanos;
+    }
+
+    /// A connection with next to nothing to read has not stalled: it is waiting for the server.
+    private boolean hasStalled(long now) {
+      if (connection.bufferBytes() < MIN_PROGRESS_BYTES
+          || connection.freedBufferBytes() - freedBytesAtProgress >= MIN_PROGRESS_BYTES) {
+        recordProgress(now);
+      }
+      return now - progressNanos >= STALL_NANOS;
+    }
+
+    private void recordProgress(long now) {
+      progressNanos = now;
+      freedBytesAtProgress = connection.freedBufferBytes();
     }
 
     /// Releases the memory, or leaves the queue. Further calls do nothing.
@@ -231,13 +344,13 @@ public final class ReadBudget {
       List<Reservation> granted;
       synchronized (lock) {
         if (held.remove(this)) {
-          reservedBytes -= bytes;
+          account(this, -1);
         } else {
-          waiting.remove(this);
+          dequeue(this);
         }
         granted = grantWaiting();
       }
-      granted.forEach(reservation -> reservation.holder.granted(reservation));
+      notifyHolders(granted, List.of());
     }
   }
 }

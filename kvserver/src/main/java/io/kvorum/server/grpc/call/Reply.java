@@ -5,7 +5,7 @@ import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.kvorum.invariant.Invariant;
-import io.kvorum.server.transport.MessageBody;
+import io.kvorum.server.transport.CallStream;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
@@ -35,14 +35,14 @@ public final class Reply<A> {
 
   private final ServerCallStreamObserver<A> call;
   private final Optional<Context.CancellableContext> resettable;
-  private final Optional<MessageBody> body;
+  private final Optional<CallStream> body;
   private Effect effect = Effect.OPEN;
   private final AtomicReference<End> end = new AtomicReference<>(NOT_YET);
 
   private Reply(ServerCallStreamObserver<A> call) {
     this.call = call;
     this.resettable = CallResets.ofCurrentCall();
-    this.body = CallResets.bodyOfCurrentCall();
+    this.body = CallResets.streamOfCurrentCall();
   }
 
   /// Creates the reply to a call. The handler must do this before it returns, because gRPC does not
@@ -66,7 +66,7 @@ public final class Reply<A> {
   ///
   /// @param announcement tells gRPC the length of the answer, but contains none of its bytes
   /// @param bytes writes the answer directly to the HTTP/2 stream. It may throw if the call ends
-  public void sendWhileMade(A announcement, Consumer<MessageBody> bytes) {
+  public void sendWhileMade(A announcement, Consumer<CallStream> bytes) {
     if (!call.isCancelled()) {
       call.onNext(announcement);
       bytes.accept(body.orElseThrow());

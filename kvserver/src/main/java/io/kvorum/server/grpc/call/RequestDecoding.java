@@ -1,7 +1,7 @@
 package io.kvorum.server.grpc.call;
 
-import com.google.protobuf.MessageLite;
-import com.google.protobuf.Parser;
+import com.google.protobuf.Message;
+import io.grpc.Context;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
@@ -10,15 +10,20 @@ import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.ServiceDescriptor;
 import io.grpc.Status;
+import io.kvorum.server.admission.CallAccount;
 import io.kvorum.server.auth.CallRule;
 import io.kvorum.server.auth.RequiredAccess;
 import io.kvorum.server.grpc.call.RequestMarshaller.Decoded;
+import io.kvorum.server.transport.CallStream;
 import java.util.Optional;
 import java.util.function.Supplier;
 
 /// Makes a service decode its requests with [RequestMarshaller]. If a message is too large, too
 /// deeply nested or malformed, the client receives etcd's status instead of a stream reset, and the
 /// handler does not see the message.
+///
+/// This is also where a call is admitted: it is attributed to its user, rejected if that client is
+/// over its share of the memory, and given a [UnaryDeadline].
 ///
 /// It also enforces the [CallRule] of each method: the handler does not see a message that the
 /// caller may not send, and the caller does not see an answer that he may not have.
@@ -62,12 +67,11 @@ final class RequestDecoding {
   @SuppressWarnings("unchecked")
   private <Q> MethodDescriptor.Marshaller<Decoded<Q>> marshaller(MethodDescriptor<Q, ?> method) {
     var generated = (MethodDescriptor.PrototypeMarshaller<Q>) method.getRequestMarshaller();
-    if (!(generated.getMessagePrototype() instanceof MessageLite prototype)) {
+    if (!(generated.getMessagePrototype() instanceof Message prototype)) {
       throw new IllegalArgumentException(method + " is not a protobuf method");
     }
-    Parser<? extends MessageLite> parser = prototype.getParserForType();
     return (MethodDescriptor.Marshaller<Decoded<Q>>)
-        (MethodDescriptor.Marshaller<?>) new RequestMarshaller<>(parser, maxRequestBytes);
+        (MethodDescriptor.Marshaller<?>) new RequestMarshaller(prototype, maxRequestBytes);
   }
 
   /// Passes only decoded and allowed messages to a handler, and only allowed answers back.
@@ -85,8 +89,19 @@ final class RequestDecoding {
     @Override
     public ServerCall.Listener<Decoded<Q>> startCall(
         ServerCall<Decoded<Q>, A> call, Metadata headers) {
+      CallAccount account = CallAccount.current();
+      access.identify(account);
+      if (!account.connection().admits(0)) {
+        return CallChecks.refused(call, GrpcErrors.TOO_MANY_REQUESTS);
+      }
       RevocableCall<Q, A> plain = new RevocableCall<>(call, method, judge(answer));
-      return new DecodedListener<>(plain, handler.startCall(plain, headers), judge(arrival));
+      DecodedListener<Q, A> listener =
+          new DecodedListener<>(plain, handler.startCall(plain, headers), judge(arrival), account);
+      Optional<CallStream> stream = CallResets.streamOfCurrentCall();
+      if (stream.isPresent()) {
+        listener.guard(stream.get());
+      }
+      return listener;
     }
 
     /// Returns what tells at any time why the caller of the current call is refused. His token may
@@ -109,15 +124,40 @@ final class RequestDecoding {
     private final RevocableCall<Q, A> call;
     private final ServerCall.Listener<Q> handler;
     private final Supplier<Optional<Status>> refusal;
+    private final CallAccount account;
+    private Optional<UnaryDeadline> deadline = Optional.empty();
     private boolean isCancelled;
 
     DecodedListener(
         RevocableCall<Q, A> call,
         ServerCall.Listener<Q> handler,
-        Supplier<Optional<Status>> refusal) {
+        Supplier<Optional<Status>> refusal,
+        CallAccount account) {
       this.call = call;
       this.handler = handler;
       this.refusal = refusal;
+      this.account = account;
+    }
+
+    /// Fails the call if its requests do not fit the budget or do not arrive in time.
+    void guard(CallStream stream) {
+      Context context = Context.current();
+      if (hasOneRequest()) {
+        Runnable timedOut = context.wrap(() -> refuse(GrpcErrors.REQUEST_INCOMPLETE));
+        deadline = Optional.of(new UnaryDeadline(stream, call::isClosed, timedOut));
+      }
+      stream.onRejected(reason -> context.run(() -> refuse(statusOf(reason))));
+    }
+
+    private static Status statusOf(CallStream.Rejection reason) {
+      return switch (reason) {
+        case OVER_BUDGET -> GrpcErrors.TOO_MANY_REQUESTS;
+        case TIMED_OUT -> GrpcErrors.REQUEST_INCOMPLETE;
+      };
+    }
+
+    private boolean hasOneRequest() {
+      return call.getMethodDescriptor().getType().clientSendsOneMessage();
     }
 
     @Override
@@ -126,12 +166,15 @@ final class RequestDecoding {
         return;
       }
       switch (message) {
-        case Decoded.Message<Q>(var request) -> {
+        case Decoded.Message<Q>(var request, long chargedBytes) -> {
           Optional<Status> why = refusal.get();
           if (why.isPresent()) {
             refuse(why.get());
           } else {
             handler.onMessage(request);
+          }
+          if (!hasOneRequest()) {
+            account.charge(-chargedBytes); // the handler charges for what it keeps
           }
         }
         case Decoded.Unreadable<Q>(var status) -> refuse(status);
@@ -152,6 +195,7 @@ final class RequestDecoding {
 
     @Override
     public void onHalfClose() {
+      deadline.ifPresent(UnaryDeadline::requestArrived);
       if (!call.isRevoked()) {
         handler.onHalfClose();
       }
@@ -166,11 +210,13 @@ final class RequestDecoding {
 
     @Override
     public void onCancel() {
+      deadline.ifPresent(UnaryDeadline::cancel);
       cancel();
     }
 
     @Override
     public void onComplete() {
+      deadline.ifPresent(UnaryDeadline::cancel);
       if (call.isRevoked()) {
         cancel();
       } else {

@@ -1,13 +1,18 @@
 package io.kvorum.server.grpc.call;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.Descriptors.Descriptor;
+import com.google.protobuf.DiscardUnknownFieldsParser;
 import com.google.protobuf.InvalidProtocolBufferException;
-import com.google.protobuf.MessageLite;
+import com.google.protobuf.Message;
 import com.google.protobuf.Parser;
 import com.google.protobuf.UnsafeByteOperations;
 import io.grpc.KnownLength;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
+import io.grpc.StatusException;
+import io.kvorum.server.admission.CallAccount;
 import io.kvorum.server.grpc.call.RequestChecks.Flaw;
 import io.kvorum.server.grpc.call.RequestMarshaller.Decoded;
 import java.io.ByteArrayInputStream;
@@ -19,35 +24,40 @@ import java.util.Arrays;
 /// those of etcd's gRPC library.
 ///
 /// The bytes of a message are copied once, out of the transport's buffers. The keys and values of
-/// the decoded message are slices of that copy.
-final class RequestMarshaller<T extends MessageLite>
-    implements MethodDescriptor.Marshaller<Decoded<T>> {
-
+/// the decoded message are slices of that copy, and unknown fields are dropped. Both the copy and
+/// the objects ([DecodedSize]) are charged to the call before they are allocated.
+final class RequestMarshaller implements MethodDescriptor.Marshaller<Decoded<Message>> {
   /// How deeply the protobuf messages of the deepest accepted transaction are nested: two levels
   /// for each transaction (the transaction and the operation around it), and two for the innermost
   /// operations. The parser refuses deeper messages, because it recurses.
   static final int MAX_MESSAGE_LEVELS = 2 * RequestChecks.MAX_TXN_LEVELS + 2;
 
-  private final Parser<T> parser;
+  private static final int FIRST_INFLATED_BYTES = 4 << 10;
+
+  private final Descriptor type;
+  private final Parser<? extends Message> parser;
   private final int maxBytes;
 
-  RequestMarshaller(Parser<T> parser, int maxBytes) {
-    this.parser = parser;
+  RequestMarshaller(Message prototype, int maxBytes) {
+    this.type = prototype.getDescriptorForType();
+    this.parser = DiscardUnknownFieldsParser.wrap(prototype.getParserForType());
     this.maxBytes = maxBytes;
   }
 
   @Override
-  public Decoded<T> parse(InputStream stream) {
+  public Decoded<Message> parse(InputStream stream) {
+    CallAccount account = CallAccount.current();
     try {
-      if (stream instanceof KnownLength && stream.available() > maxBytes) {
-        return new Decoded.Unreadable<>(tooLarge(stream.available()));
+      ByteString bytes =
+          stream instanceof KnownLength ? read(stream, account) : inflate(stream, account);
+      long objectBytes = DecodedSize.of(bytes, type, MAX_MESSAGE_LEVELS);
+      if (!account.connection().couldAdmit(bytes.size() + objectBytes)) {
+        throw GrpcErrors.REQUEST_TOO_LARGE.asException();
       }
-      byte[] bytes =
-          stream instanceof KnownLength ? whole(stream) : stream.readNBytes(maxBytes + 1);
-      if (bytes.length > maxBytes) {
-        return new Decoded.Unreadable<>(tooLarge(bytes.length));
-      }
-      return new Decoded.Message<>(parse(bytes));
+      charge(account, objectBytes);
+      return new Decoded.Message<>(parse(bytes), bytes.size() + objectBytes);
+    } catch (StatusException e) {
+      return new Decoded.Unreadable<>(e.getStatus());
     } catch (InvalidProtocolBufferException e) {
       return new Decoded.Unreadable<>(unreadable(e));
     } catch (IOException e) {
@@ -56,19 +66,46 @@ final class RequestMarshaller<T extends MessageLite>
     }
   }
 
-  /// Reads a message whose length is known. `InputStream.readNBytes(int)` would allocate a buffer
-  /// of 16 KiB even for a short message: a put would cause 36 KB of garbage instead of 10 KB.
-  private static byte[] whole(InputStream stream) throws IOException {
-    byte[] bytes = new byte[stream.available()];
-    int read = stream.readNBytes(bytes, 0, bytes.length);
-    return read == bytes.length ? bytes : Arrays.copyOf(bytes, read);
+  private ByteString read(InputStream stream, CallAccount account)
+      throws IOException, StatusException {
+    int length = stream.available();
+    if (length > maxBytes) {
+      throw tooLarge(length).asException();
+    }
+    charge(account, length);
+    byte[] bytes = new byte[length];
+    return UnsafeByteOperations.unsafeWrap(bytes, 0, stream.readNBytes(bytes, 0, length));
   }
 
-  private T parse(byte[] bytes) throws InvalidProtocolBufferException {
-    CodedInputStream input = UnsafeByteOperations.unsafeWrap(bytes).newCodedInput();
+  /// Reads a compressed message. Its length is unknown, so the buffer is charged as it grows.
+  private ByteString inflate(InputStream stream, CallAccount account)
+      throws IOException, StatusException {
+    byte[] bytes = {};
+    int length = 0;
+    while (length == bytes.length) {
+      if (length > maxBytes) {
+        throw tooLarge(length).asException();
+      }
+      int capacity = (int) Math.min(Math.max(2L * length, FIRST_INFLATED_BYTES), maxBytes + 1L);
+      charge(account, capacity - length);
+      bytes = Arrays.copyOf(bytes, capacity);
+      length += stream.readNBytes(bytes, length, capacity - length);
+    }
+    account.charge(length - bytes.length);
+    return ByteString.copyFrom(bytes, 0, length);
+  }
+
+  private static void charge(CallAccount account, long bytes) throws StatusException {
+    if (!account.tryCharge(bytes)) {
+      throw GrpcErrors.TOO_MANY_REQUESTS.asException();
+    }
+  }
+
+  private Message parse(ByteString bytes) throws InvalidProtocolBufferException {
+    CodedInputStream input = bytes.newCodedInput();
     input.enableAliasing(true);
     input.setRecursionLimit(MAX_MESSAGE_LEVELS);
-    T message = parser.parseFrom(input);
+    Message message = parser.parseFrom(input);
     input.checkLastTagWas(0);
     return message;
   }
@@ -88,17 +125,19 @@ final class RequestMarshaller<T extends MessageLite>
 
   /// Only a client in the same process needs this method, because a server never writes requests.
   @Override
-  public InputStream stream(Decoded<T> request) {
+  public InputStream stream(Decoded<Message> request) {
     return switch (request) {
-      case Decoded.Message<T>(var message) -> new ByteArrayInputStream(message.toByteArray());
-      case Decoded.Unreadable<T>(var status) -> throw status.asRuntimeException();
+      case Decoded.Message<Message>(var message, _) ->
+          new ByteArrayInputStream(message.toByteArray());
+      case Decoded.Unreadable<Message>(var status) -> throw status.asRuntimeException();
     };
   }
 
   /// The result of decoding a request message. A marshaller cannot end a call with a status of its
   /// own, so it passes the status on to the handler of the call.
   sealed interface Decoded<T> {
-    record Message<T>(T message) implements Decoded<T> {}
+    /// @param chargedBytes what the call has been charged for the message
+    record Message<T>(T message, long chargedBytes) implements Decoded<T> {}
 
     /// The message could not be decoded. `status` tells the client why.
     record Unreadable<T>(Status status) implements Decoded<T> {}

@@ -1,6 +1,11 @@
 package io.kvorum.server.grpc.call;
 
 import io.grpc.Status;
+import io.kvorum.server.admission.CallAccount;
+import io.kvorum.server.admission.ConnectionAccount;
+import io.kvorum.server.transport.CallStream;
+import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -19,12 +24,26 @@ public final class ResponseMemory {
   /// responses therefore take no part in the budget.
   private static final long LARGE_BYTES = 32 << 10;
 
+  /// While the clients' memory is nearly used up, small responses are deferred this often, so that
+  /// an event for thousands of streams goes out in waves.
+  private static final int MAX_DEFERRALS = 5;
+
+  private static final Duration DEFERRAL = Duration.ofMillis(10);
+
+  /// With less than this left to read, a connection is not a slow consumer.
+  private static final long BACKLOG_BYTES = 256 << 10;
+
+  private final CallAccount account = CallAccount.current();
+  private final Optional<CallStream> stream = CallResets.streamOfCurrentCall();
   private final ReadBudget budget;
   private final Executor loop;
   private final Runnable goOn;
   private final Consumer<Status> fail;
   private final Runnable cutOff = CallResets.cutOffOfCurrentCall();
   private @Nullable Claim claim; // null while the call neither has memory nor waits for it
+
+  private int deferrals;
+  private boolean isDeferred;
 
   /// Creates the memory of the call that the current thread is opening.
   ///
@@ -40,7 +59,7 @@ public final class ResponseMemory {
   /// Takes the memory for a response that is sent next. Returns false if the call has to wait.
   public boolean take(long responseBytes) {
     if (responseBytes < LARGE_BYTES) {
-      return true;
+      return takeSmall(responseBytes);
     }
     long bytes = Math.min(responseBytes, budget.budgetBytes());
     if (claim == null || claim.isInUse || claim.bytes < bytes) {
@@ -54,8 +73,34 @@ public final class ResponseMemory {
     return claim.isInUse;
   }
 
+  /// Small responses are charged to the connection. Waiting for room keeps a client that reads
+  /// slowly from being evicted.
+  private boolean takeSmall(long responseBytes) {
+    ConnectionAccount connection = account.connection();
+    if (!connection.isUnderPressure() || stream.isEmpty()) {
+      deferrals = 0;
+      return true;
+    }
+    if (deferrals == MAX_DEFERRALS
+        && (connection.bufferBytes() < BACKLOG_BYTES || connection.admits(responseBytes))) {
+      return true;
+    }
+    deferrals = Math.min(deferrals + 1, MAX_DEFERRALS);
+    isDeferred = true;
+    var _ =
+        stream
+            .get()
+            .after(
+                DEFERRAL,
+                () -> {
+                  isDeferred = false;
+                  loop.execute(goOn);
+                });
+    return false;
+  }
+
   public boolean isWaiting() {
-    return claim != null && !claim.isGranted;
+    return isDeferred || (claim != null && !claim.isGranted);
   }
 
   /// The network has taken all responses so far.
@@ -82,7 +127,7 @@ public final class ResponseMemory {
 
     Claim(long bytes) {
       this.bytes = bytes;
-      this.reservation = budget.reserve(bytes, this);
+      this.reservation = budget.reserve(account, new ReadBudget.Size(bytes, 0), this);
     }
 
     @Override

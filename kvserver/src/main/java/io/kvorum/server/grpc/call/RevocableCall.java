@@ -6,6 +6,7 @@ import io.grpc.MethodDescriptor;
 import io.grpc.SecurityLevel;
 import io.grpc.ServerCall;
 import io.grpc.Status;
+import io.kvorum.server.admission.CallAccount;
 import java.util.Optional;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -19,8 +20,9 @@ final class RevocableCall<Q, A> extends ServerCall<Q, A> {
   private final ServerCall<?, A> call;
   private final MethodDescriptor<Q, A> method;
   private final Supplier<Optional<Status>> refusal;
+  private final CallAccount account = CallAccount.current();
   private volatile boolean revoked;
-  private boolean closed;
+  private volatile boolean closed;
 
   /// @param refusal is asked before each answer, and tells why the client may not have it
   RevocableCall(
@@ -38,6 +40,11 @@ final class RevocableCall<Q, A> extends ServerCall<Q, A> {
       closed = true;
       call.close(status, new Metadata());
     }
+  }
+
+  /// Whether the call's status has been handed to gRPC. The client may not have read it yet.
+  boolean isClosed() {
+    return closed;
   }
 
   boolean isRevoked() {
@@ -63,7 +70,9 @@ final class RevocableCall<Q, A> extends ServerCall<Q, A> {
     if (revoked) {
       return;
     }
-    Optional<Status> reason = refusal.get();
+    // An evicted connection is about to be closed, and must not allocate another response.
+    Optional<Status> reason =
+        account.connection().isClosed() ? Optional.of(GrpcErrors.CONNECTION_CLOSED) : refusal.get();
     if (reason.isPresent()) {
       revoke(reason.get());
     } else {

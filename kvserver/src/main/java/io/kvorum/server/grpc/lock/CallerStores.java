@@ -1,5 +1,6 @@
 package io.kvorum.server.grpc.lock;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.grpc.BindableService;
 import io.grpc.Context;
@@ -23,6 +24,7 @@ import io.kvorum.proto.etcd.LeaseGrpc;
 import io.kvorum.proto.etcd.RangeResponse;
 import io.kvorum.proto.etcd.TxnResponse;
 import io.kvorum.proto.mvcc.Event;
+import io.kvorum.server.admission.CallAccount;
 import io.kvorum.server.command.ApplyResult;
 import io.kvorum.server.grpc.call.AccessControl;
 import io.kvorum.server.grpc.call.GrpcErrors;
@@ -47,6 +49,8 @@ import java.util.function.LongConsumer;
 /// like one.
 public final class CallerStores {
   private static final long LEASE_SECONDS = 60;
+  private static final int WAITING_BYTES = 2 << 10;
+  private static final int NAME_COPIES = 8;
 
   private static final Set<Status.Code> TEMPORARY =
       EnumSet.of(
@@ -96,13 +100,22 @@ public final class CallerStores {
   final class CallerStore implements Store {
     private final Executor loop = loops.current();
     private final Context context = access.lastingContext();
+    private final CallAccount account = CallAccount.current();
+
+    /// Charges the call for what it holds while it waits for a lock or a leader: a watch stream,
+    /// and several copies of the name in keys, ranges and requests.
+    void chargeWaiting(ByteString name) {
+      account.charge(WAITING_BYTES + (long) NAME_COPIES * name.size());
+    }
 
     private <Q, A> CompletableFuture<A> call(MethodDescriptor<Q, A> method, Q request) {
       ServerMethodDefinition<?, ?> service =
           Objects.requireNonNull(methods.get(method.getFullMethodName()));
       Context before = context.attach();
+      account.retain(); // the inner call continues if the outer one is cancelled
       try {
-        return InnerCall.make(service, method, method.streamRequest(request));
+        return InnerCall.make(service, method, method.streamRequest(request))
+            .whenComplete((_, _) -> account.release());
       } finally {
         context.detach(before);
       }

@@ -128,9 +128,11 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
 
   @Override
   public void observe(LeaderRequest request, StreamObserver<LeaderResponse> observer) {
+    CallerStore store = stores.ofCurrentCall();
+    store.chargeWaiting(request.getName());
     new ObserveCall(
             (ServerCallStreamObserver<LeaderResponse>) observer,
-            new Observation(stores.ofCurrentCall(), request.getName()))
+            new Observation(store, request.getName()))
         .start();
   }
 

@@ -75,6 +75,7 @@ final class QueuedCall<A> implements QueuedKey.Follower {
     ByteString key = QueuedKey.keyOf(name, lease);
     Put rewriting =
         value.map(own -> Put.of(key, own).lease(lease)).orElseGet(() -> Put.leaseOnly(key, lease));
+    store.chargeWaiting(name);
     reply.whenEnded(this::ended);
     store.call(
         KVGrpc.getTxnMethod(),

@@ -1,6 +1,6 @@
 package io.kvorum.server.grpc.range;
 
-import io.kvorum.server.transport.MessageBody;
+import io.kvorum.server.transport.CallStream;
 import java.io.OutputStream;
 import java.util.Arrays;
 import java.util.concurrent.CompletableFuture;
@@ -13,12 +13,12 @@ import java.util.concurrent.ExecutionException;
 final class BodyStream extends OutputStream {
   private static final int SLICE_BYTES = 256 << 10;
 
-  private final MessageBody body;
+  private final CallStream body;
   private byte[] slice = new byte[SLICE_BYTES];
   private int filled;
   private CompletableFuture<Void> taken = CompletableFuture.completedFuture(null);
 
-  BodyStream(MessageBody body) {
+  BodyStream(CallStream body) {
     this.body = body;
   }
 

@@ -8,7 +8,7 @@ import io.grpc.KnownLength;
 import io.kvorum.invariant.Invariant;
 import io.kvorum.mvcc.KeyValue;
 import io.kvorum.server.command.PairEncoding;
-import io.kvorum.server.transport.MessageBody;
+import io.kvorum.server.transport.CallStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -62,10 +62,10 @@ final class LargeAnswer extends InputStream implements KnownLength, Drainable {
     ///
     /// @param nextPairs returns the next few pairs, and an empty list at the end
     record Pairs(long sizeBytes, Supplier<List<KeyValue>> nextPairs) implements Part {
-      /// Returns a part for pairs that have already been read.
-      static Pairs of(long sizeBytes, List<KeyValue> pairs) {
-        Iterator<List<KeyValue>> once = List.of(pairs, List.<KeyValue>of()).iterator();
-        return new Pairs(sizeBytes, once::next);
+      /// Returns a part for pairs that are read in one piece.
+      static Pairs of(long sizeBytes, Supplier<List<KeyValue>> pairs) {
+        Iterator<Supplier<List<KeyValue>>> once = List.of(pairs, List::<KeyValue>of).iterator();
+        return new Pairs(sizeBytes, () -> once.next().get());
       }
 
       @Override
@@ -110,7 +110,7 @@ final class LargeAnswer extends InputStream implements KnownLength, Drainable {
 
   /// Writes the bytes directly to the HTTP/2 stream, as fast as the client takes them. Throws
   /// [CallGone] if the call has ended.
-  void sendTo(MessageBody body) {
+  void sendTo(CallStream body) {
     BodyStream stream = new BodyStream(body);
     try {
       writeTo(CodedOutputStream.newInstance(stream, BUFFER_BYTES));

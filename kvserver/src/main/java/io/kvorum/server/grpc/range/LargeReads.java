@@ -1,58 +1,66 @@
 package io.kvorum.server.grpc.range;
 
 import com.google.protobuf.MessageLite;
+import io.grpc.Context;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.kvorum.mvcc.ReadTxn;
 import io.kvorum.mvcc.RevisionRefused;
+import io.kvorum.mvcc.rocks.ReadLimit;
 import io.kvorum.proto.etcd.RangeRequest;
+import io.kvorum.server.admission.CallAccount;
 import io.kvorum.server.grpc.call.AccessControl;
 import io.kvorum.server.grpc.call.GrpcErrors;
 import io.kvorum.server.grpc.call.ReadBudget;
 import io.kvorum.server.grpc.call.ReadBudget.Refusal;
 import io.kvorum.server.grpc.call.ReadBudget.Reservation;
+import io.kvorum.server.grpc.call.ReadBudget.Size;
 import io.kvorum.server.grpc.call.Reply;
+import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
-/// Runs reads on the threads `range-n`. Each read pins one state of the store. Before it makes a
-/// large answer, it reserves memory for it.
+/// Runs reads on the [ReadThreads]. Each read pins one state of the store, and reserves memory
+/// before it builds a large response.
 ///
 /// ```
-///   size the answer ─small──────────────────────────▶ answer
-///         └─large──▶ wait for budget ─granted──▶ make and send ──▶ sent or call ended: release
-///                          └─refused, too long──▶ RESOURCE_EXHAUSTED
+///  size it (small pool) ──over its limit──▶ size it again (bulk pool)
+///        ├─small─▶ respond ◀───────────────────small─┤
+///        └─large─▶ wait for the budget ◀───────large─┘
+///                    ├─granted─▶ build and send (bulk pool) ─▶ sent or call ended: release
+///                    └─refused─▶ RESOURCE_EXHAUSTED
 /// ```
 ///
-/// The state stays pinned until the last byte of the answer has been made. A second pass over the
-/// data therefore finds the same pairs as the sizing, even if a compaction has run. The budget
-/// limits how long a state stays pinned.
+/// The cost of a read cannot be told from its request, so every read starts out as a small one.
+///
+/// The state stays pinned until the last byte of the response has been built. A second pass over
+/// the data therefore finds the same key-values as the sizing pass, even if a compaction has run.
+/// The budget limits how long a state stays pinned.
 public final class LargeReads {
+  /// Enough for a page of 500 small keys and the count that comes with it.
+  private static final ReadLimit SMALL = new ReadLimit(ReadLimit.Tier.DISK, 3_000, 512 << 10, 256);
+
   private final AccessControl access;
-  private final Executor threads;
+  private final ReadThreads threads;
   private final ReadBudget budget;
   private final PairBuffers buffers;
 
-  /// @param threads the threads `range-n`
   /// @param buffers hold the pairs that were found until they are sent
   public LargeReads(
-      AccessControl access, Executor threads, ReadBudget budget, PairBuffers buffers) {
+      AccessControl access, ReadThreads threads, ReadBudget budget, PairBuffers buffers) {
     this.access = access;
     this.threads = threads;
     this.budget = budget;
     this.buffers = buffers;
   }
 
-  /// A read whose answer has a known size.
+  /// A read whose response has a known size.
   ///
-  /// @param bytes the memory that the answer needs while it is made and sent
-  /// @param isMadeAtOnce whether all of this memory is needed at the same time, no matter how fast
-  ///   the client reads
-  /// @param make makes the answer from the pinned state, on a thread `range-n`
-  record Sized<M>(long bytes, boolean isMadeAtOnce, Supplier<Answer<M>> make) {}
+  /// @param make builds the response from the pinned state
+  record Sized<A>(Size size, Supplier<A> make) {}
 
   /// Pins the newest state for a short read on the calling thread; see [AccessControl#pin].
   ReadTxn pin(RangeRequest request) {
@@ -61,60 +69,86 @@ public final class LargeReads {
 
   /// Pins the newest state and answers a range or a transaction from it, if the caller may read
   /// that. `sizing` determines the size of the answer.
-  <M> void answer(
-      MessageLite request, Reply<Answer<M>> reply, Function<PinnedRead, Sized<M>> sizing) {
-    execute(reply, () -> size(() -> access.pin(request), reply, sizing));
+  <A> void answer(MessageLite request, Reply<A> reply, Function<PinnedRead, Sized<A>> sizing) {
+    new Read<>(() -> access.pin(request), reply, sizing).start();
   }
 
-  /// Like [#answer], for pairs that belong to the answer to a command.
-  <M> void answerApplied(Reply<Answer<M>> reply, Function<PinnedRead, Sized<M>> sizing) {
-    execute(reply, () -> size(access::pinForAnswer, reply, sizing));
+  /// Like [#answer], for a read that has been authorized already, or that `sizing` authorizes.
+  <A> void answerAuthorized(Reply<A> reply, Function<PinnedRead, Sized<A>> sizing) {
+    new Read<>(access::pinForAnswer, reply, sizing).start();
   }
 
-  private void execute(Reply<?> reply, Runnable task) {
-    try {
-      threads.execute(task);
-    } catch (RejectedExecutionException _) {
-      reply.fail(GrpcErrors.TOO_MANY_REQUESTS);
-    }
-  }
+  /// The sizing pass of one read.
+  private final class Read<A> {
+    private final Supplier<ReadTxn> pin;
+    private final Reply<A> reply;
+    private final Function<PinnedRead, Sized<A>> sizing;
 
-  private <M> void size(
-      Supplier<ReadTxn> pin, Reply<Answer<M>> reply, Function<PinnedRead, Sized<M>> sizing) {
-    if (reply.isCancelled()) {
-      return;
+    Read(Supplier<ReadTxn> pin, Reply<A> reply, Function<PinnedRead, Sized<A>> sizing) {
+      this.pin = pin;
+      this.reply = reply;
+      this.sizing = sizing;
     }
-    ReadTxn state;
-    try {
-      state = pin.get();
-    } catch (StatusRuntimeException refused) {
-      reply.fail(refused.getStatus());
-      return;
+
+    void start() {
+      execute(threads.small(), Optional.of(SMALL));
     }
-    PinnedRead pinned = new PinnedRead(state, new KeptPairs(buffers), reply::isCancelled);
-    LargeRead<M> large = null;
-    try {
-      Sized<M> read = sizing.apply(pinned);
-      if (read.bytes() <= PinnedRead.SMALL_ANSWER_BYTES) {
-        reply.send(read.make().get());
-      } else if (read.bytes() > Integer.MAX_VALUE) {
-        reply.fail(GrpcErrors.answerTooLarge(read.bytes()));
-      } else {
-        large = new LargeRead<>(reply, pinned, read);
+
+    private void execute(Executor pool, Optional<ReadLimit> limit) {
+      try {
+        pool.execute(() -> failing(reply, () -> run(limit)));
+      } catch (RejectedExecutionException _) {
+        reply.fail(GrpcErrors.STOPPED);
       }
+    }
+
+    private void run(Optional<ReadLimit> limit) {
+      if (reply.isCancelled()) {
+        return;
+      }
+      PinnedRead pinned = new PinnedRead(pin.get(), new KeptPairs(buffers), reply::isCancelled);
+      LargeRead<A> large = null;
+      try {
+        limit.ifPresent(pinned.state()::limitTo);
+        Sized<A> read = sizing.apply(pinned);
+        pinned.state().removeLimit();
+        if (needsNoReservation(read.size())) {
+          reply.send(read.make().get());
+        } else if (read.size().bytes() > Integer.MAX_VALUE) {
+          reply.fail(GrpcErrors.answerTooLarge(read.size().bytes()));
+        } else {
+          large = new LargeRead<>(reply, pinned, read);
+        }
+      } catch (ReadLimit.Exceeded _) {
+        execute(threads.bulk(), Optional.empty());
+      } finally {
+        if (large == null) {
+          pinned.close();
+        }
+      }
+      if (large != null) {
+        large.begin();
+      }
+    }
+  }
+
+  /// A client that is over its share waits for the budget even with small responses.
+  private static boolean needsNoReservation(Size size) {
+    return size.bytes() == 0
+        || (Math.max(size.bytes(), size.heapBytes()) <= PinnedRead.SMALL_ANSWER_BYTES
+            && CallAccount.current().connection().admits(size.bytes()));
+  }
+
+  /// Runs a step of a read, and fails the call if the step is rejected.
+  private static void failing(Reply<?> reply, Runnable step) {
+    try {
+      step.run();
     } catch (RevisionRefused refused) {
       reply.fail(GrpcErrors.statusOf(refused));
     } catch (StatusRuntimeException refused) {
       reply.fail(refused.getStatus());
     } catch (CallGone _) {
       // Nobody waits for the answer.
-    } finally {
-      if (large == null) {
-        pinned.close();
-      }
-    }
-    if (large != null) {
-      large.begin();
     }
   }
 
@@ -122,7 +156,7 @@ public final class LargeReads {
   /// is closed when nothing more of the answer will be made. The memory is released when the call
   /// has also ended. These events occur on different threads, so each thread learns from `state`
   /// which of the two it must do.
-  private final class LargeRead<M> implements ReadBudget.Holder {
+  private final class LargeRead<A> implements ReadBudget.Holder {
     private enum State {
       WAITING,
       SENDING,
@@ -134,33 +168,33 @@ public final class LargeReads {
       SENT
     }
 
-    private final Reply<Answer<M>> reply;
+    private final Context context = Context.current();
+    private final Reply<A> reply;
     private final PinnedRead pinned;
-    private final Sized<M> read;
-    private final boolean isSliced;
+    private final Sized<A> read;
+    private final boolean isStreamed;
     private final AtomicReference<State> state = new AtomicReference<>(State.WAITING);
 
-    LargeRead(Reply<Answer<M>> reply, PinnedRead pinned, Sized<M> read) {
+    LargeRead(Reply<A> reply, PinnedRead pinned, Sized<A> read) {
       this.reply = reply;
       this.pinned = pinned;
       this.read = read;
-      this.isSliced = !read.isMadeAtOnce() && read.bytes() > budget.budgetBytes();
+      this.isStreamed = budget.isStreamed(read.size());
     }
 
     void begin() {
-      Reservation reservation =
-          isSliced
-              ? budget.reserveForSlices(read.bytes(), this)
-              : budget.reserve(read.bytes(), this);
+      Reservation reservation = budget.reserve(CallAccount.current(), read.size(), this);
       reply.whenEnded(() -> callEnded(reservation));
     }
 
+    /// Runs on the thread of whichever call has released the memory.
     @Override
     public void granted(Reservation reservation) {
+      Executor pool = isStreamed ? threads.streamed() : threads.bulk();
       try {
-        threads.execute(() -> send(reservation));
+        context.run(() -> pool.execute(() -> send(reservation)));
       } catch (RejectedExecutionException _) {
-        refuse(GrpcErrors.TOO_MANY_REQUESTS);
+        refuse(GrpcErrors.STOPPED);
       }
     }
 
@@ -168,8 +202,8 @@ public final class LargeReads {
     public void refused(Refusal refusal) {
       refuse(
           switch (refusal) {
-            case QUEUE_FULL, WAITED_TOO_LONG -> GrpcErrors.TOO_MANY_REQUESTS;
-            case NEVER_FITS -> GrpcErrors.beyondBudget(read.bytes(), budget.budgetBytes());
+            case Refusal.Overloaded() -> GrpcErrors.TOO_MANY_REQUESTS;
+            case Refusal.NeverFits(long bytes, long limit) -> GrpcErrors.beyondBudget(bytes, limit);
           });
     }
 
@@ -191,23 +225,22 @@ public final class LargeReads {
         return;
       }
       try {
-        Answer<M> answer = read.make().get();
-        if (isSliced && answer instanceof Answer.Large<M>(var bytes)) {
-          reply.sendWhileMade(new Answer.Large<>(bytes.announcement()), bytes::sendTo);
-        } else {
-          reply.send(answer);
-        }
-      } catch (RevisionRefused refused) {
-        reply.fail(GrpcErrors.statusOf(refused));
-      } catch (StatusRuntimeException refused) {
-        reply.fail(refused.getStatus());
-      } catch (CallGone _) {
-        // Nobody waits for the answer.
+        failing(reply, this::respond);
       } finally {
         pinned.close();
         if (!state.compareAndSet(State.SENDING, State.SENT)) {
           reservation.release();
         }
+      }
+    }
+
+    @SuppressWarnings("unchecked") // the announcement has the same type as the response
+    private void respond() {
+      A response = read.make().get();
+      if (isStreamed && response instanceof Answer.Large<?>(var bytes)) {
+        reply.sendWhileMade((A) new Answer.Large<>(bytes.announcement()), bytes::sendTo);
+      } else {
+        reply.send(response);
       }
     }
 

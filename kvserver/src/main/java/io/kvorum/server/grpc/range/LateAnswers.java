@@ -6,6 +6,7 @@ import io.kvorum.proto.etcd.RangeResponse;
 import io.kvorum.proto.etcd.ResponseHeader;
 import io.kvorum.server.command.ApplyResult.LateRead;
 import io.kvorum.server.command.LateFilling;
+import io.kvorum.server.grpc.call.ReadBudget.Size;
 import io.kvorum.server.grpc.call.Reply;
 import io.kvorum.server.grpc.range.LargeReads.Sized;
 import io.kvorum.server.grpc.range.PinnedRead.RangeAnswer;
@@ -18,15 +19,12 @@ import java.util.Map;
 import java.util.function.Function;
 
 /// Completes the answers to applied commands that return too many pairs to read them during the
-/// apply ([LateRead]). The threads `range-n` read these pairs afterwards, as they were when the
-/// command ran, and reserve memory for them.
+/// apply ([LateRead]). [LargeReads] reads these pairs afterwards, as they were when the command
+/// ran, and reserves memory for them.
 ///
 /// This can fail, because a compaction may remove the pairs first or there may be too little
 /// memory. The command has taken effect nevertheless.
 final class LateAnswers {
-  /// The pairs are in memory twice: in the message and in the transport's buffers.
-  private static final int COPIES = 2;
-
   private final LargeReads reads;
 
   LateAnswers(LargeReads reads) {
@@ -37,20 +35,20 @@ final class LateAnswers {
   <M extends MessageLite> void answer(
       List<LateRead> late, Reply<Answer<M>> reply, Function<LateFilling, M> fill) {
     reply.tookEffect();
-    reads.answerApplied(reply, read -> sized(read, late, fill));
+    reads.answerAuthorized(reply, read -> sized(read, late, fill));
   }
 
-  private static <M extends MessageLite> Sized<M> sized(
+  private static <M extends MessageLite> Sized<Answer<M>> sized(
       PinnedRead read, List<LateRead> late, Function<LateFilling, M> fill) {
     Map<Integer, SizedRange> ranges = new HashMap<>();
-    long bytes = 0;
+    Size size = Size.ZERO;
     for (LateRead each : late) {
       SizedRange range = read.size(read.state().before(each.end()), each.query());
       ranges.put(each.operation(), range);
-      bytes += range.bytes();
+      long messageBytes = range.size().bytes() + range.rows() * PinnedRead.PAIR_OVERHEAD_BYTES;
+      size = size.plus(range.size()).plus(new Size(0, messageBytes));
     }
-    return new Sized<>(
-        COPIES * bytes, true, () -> new Answer.Whole<>(fill.apply(new LateFilling(found(ranges)))));
+    return new Sized<>(size, () -> new Answer.Whole<>(fill.apply(new LateFilling(found(ranges)))));
   }
 
   private static Map<Integer, RangeResponse> found(Map<Integer, SizedRange> ranges) {

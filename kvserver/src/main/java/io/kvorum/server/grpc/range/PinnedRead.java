@@ -10,6 +10,7 @@ import io.kvorum.mvcc.ReadTxn;
 import io.kvorum.mvcc.SortOrder;
 import io.kvorum.mvcc.SortTarget;
 import io.kvorum.server.command.PairEncoding;
+import io.kvorum.server.grpc.call.ReadBudget.Size;
 import io.kvorum.server.grpc.range.LargeAnswer.Part;
 import java.util.List;
 import java.util.PriorityQueue;
@@ -28,13 +29,20 @@ final class PinnedRead implements AutoCloseable {
 
   private static final int CHUNK_ROWS = 512;
 
-  /// The answer to a range, with a known size.
+  /// The heap that a key-value takes as objects, beyond its bytes.
+  static final int PAIR_OVERHEAD_BYTES = 160;
+
+  /// How many of the largest pairs the sizing pass of a sorted range tracks one by one.
+  private static final int MAX_TRACKED_PAIRS = 4_096;
+
+  /// The answer to a range, with a known size. Until it is made, it holds no keys or values other
+  /// than the kept ones.
   ///
-  /// @param bytes the most memory that is needed to make and send its pairs
-  /// @param isMadeAtOnce whether all pairs must be in memory before the first can be sent
+  /// @param size the most memory that is needed to make and send its pairs
+  /// @param rows the most pairs that it contains
   /// @param answer makes the answer. If it is larger than [#SMALL_ANSWER_BYTES], its memory must be
   ///   reserved first
-  record SizedRange(long bytes, boolean isMadeAtOnce, Supplier<RangeAnswer> answer) {}
+  record SizedRange(Size size, long rows, Supplier<RangeAnswer> answer) {}
 
   /// The pairs of an answer and the fields that follow them.
   record RangeAnswer(Part pairs, boolean more, long count) {}
@@ -58,9 +66,26 @@ final class PinnedRead implements AutoCloseable {
   /// Determines how large the answer to a range is. Throws [CallGone] if the call has ended.
   SizedRange size(ReadPoint point, RangeQuery query) {
     if (query.projection() == Projection.COUNT_ONLY || query.range().isSingleKey()) {
-      return made(point.range(query));
+      return sizeAtMostOne(point, query);
     }
     return query.isInKeyOrder() ? sizeInKeyOrder(point, query) : sizeSorted(point, query);
+  }
+
+  private SizedRange sizeAtMostOne(ReadPoint point, RangeQuery query) {
+    RangeResult found = point.range(query);
+    long from = kept.sizeBytes();
+    found.kvs().forEach(kept::add);
+    long to = kept.sizeBytes();
+    long count = found.count();
+    Supplier<Part> pairs =
+        () ->
+            kept.isWhole()
+                ? new Part.Kept(kept, from, to)
+                : Part.Pairs.of(to - from, () -> point.range(query).kvs());
+    return new SizedRange(
+        new Size(to - from, 0),
+        found.kvs().size(),
+        () -> new RangeAnswer(pairs.get(), false, count));
   }
 
   private SizedRange sizeInKeyOrder(ReadPoint point, RangeQuery query) {
@@ -83,7 +108,9 @@ final class PinnedRead implements AutoCloseable {
       count = point.count(query.range()); // the store caches it for the next page
     }
     return new SizedRange(
-        to - from, false, () -> new RangeAnswer(pairs(point, query, from, to), more, count));
+        new Size(to - from, 0),
+        rows,
+        () -> new RangeAnswer(pairs(point, query, from, to), more, count));
   }
 
   private Part pairs(ReadPoint point, RangeQuery query, long from, long to) {
@@ -94,39 +121,37 @@ final class PinnedRead implements AutoCloseable {
     return new Part.Pairs(to - from, () -> next(again));
   }
 
-  /// Sizes a range that is not in key order. All its pairs must be in memory before the first can
-  /// be sent, and they take the same space again in the transport's buffers.
+  /// Sizes a range that is not in key order, whose pairs must all be on the heap before the first
+  /// can be sent. With a limit, the size is that of the `limit` largest pairs.
   private SizedRange sizeSorted(ReadPoint point, RangeQuery query) {
-    long bound = sortedBytesBound(point, query);
-    return bound <= SMALL_ANSWER_BYTES
-        ? made(point.range(query))
-        : new SizedRange(2 * bound, true, () -> whole(point.range(query)));
-  }
-
-  /// Returns an upper bound for the size of the answer: the total size of the `limit` largest
-  /// pairs.
-  private long sortedBytesBound(ReadPoint point, RangeQuery query) {
     RangeCursor cursor =
         point.cursor(
             query
                 .withLimit(0)
                 .withProjection(Projection.FULL)
                 .sorted(SortTarget.KEY, SortOrder.NONE));
+    long limit = query.limit() > 0 ? query.limit() : Long.MAX_VALUE;
     PriorityQueue<Integer> largest = new PriorityQueue<>();
+    long rows = 0;
     long bytes = 0;
     while (!cursor.isExhausted()) {
       for (KeyValue pair : next(cursor)) {
         int size = PairEncoding.size(pair);
+        rows++;
         bytes += size;
-        if (query.limit() > 0) {
-          largest.add(size);
-          if (largest.size() > query.limit()) {
-            bytes -= largest.remove();
-          }
+        largest.add(size);
+        if (largest.size() > Math.min(limit, MAX_TRACKED_PAIRS)) {
+          largest.remove();
         }
       }
     }
-    return bytes;
+    if (rows > limit) {
+      rows = limit;
+      long untrackedBytes = (limit - largest.size()) * largest.element();
+      bytes = Math.min(bytes, largest.stream().mapToLong(size -> size).sum() + untrackedBytes);
+    }
+    Size size = new Size(bytes, bytes + rows * PAIR_OVERHEAD_BYTES);
+    return new SizedRange(size, rows, () -> whole(point.range(query)));
   }
 
   private List<KeyValue> next(RangeCursor cursor) {
@@ -136,14 +161,9 @@ final class PinnedRead implements AutoCloseable {
     return cursor.next(CHUNK_ROWS, SMALL_ANSWER_BYTES);
   }
 
-  private static SizedRange made(RangeResult result) {
-    RangeAnswer answer = whole(result);
-    return new SizedRange(answer.pairs().sizeBytes(), false, () -> answer);
-  }
-
   private static RangeAnswer whole(RangeResult result) {
     long bytes = result.kvs().stream().mapToLong(PairEncoding::size).sum();
-    return new RangeAnswer(Part.Pairs.of(bytes, result.kvs()), result.more(), result.count());
+    return new RangeAnswer(Part.Pairs.of(bytes, result::kvs), result.more(), result.count());
   }
 
   /// Drops the kept pairs and unpins the state.

@@ -2,17 +2,18 @@ package io.kvorum.server.grpc.range;
 
 import com.google.protobuf.ByteString;
 import io.grpc.StatusRuntimeException;
-import io.kvorum.mvcc.KeyValue;
-import io.kvorum.mvcc.Projection;
-import io.kvorum.mvcc.RangeCursor;
 import io.kvorum.mvcc.RangeQuery;
 import io.kvorum.mvcc.RangeResult;
 import io.kvorum.mvcc.ReadTxn;
 import io.kvorum.mvcc.RevisionRefused;
+import io.kvorum.mvcc.rocks.ReadLimit;
 import io.kvorum.proto.etcd.RangeRequest;
 import io.kvorum.proto.etcd.RangeResponse;
 import io.kvorum.proto.etcd.ResponseHeader;
+import io.kvorum.server.admission.CallAccount;
+import io.kvorum.server.admission.ConnectionAccount;
 import io.kvorum.server.command.ApiRanges;
+import io.kvorum.server.grpc.call.AccessControl;
 import io.kvorum.server.grpc.call.GrpcErrors;
 import io.kvorum.server.grpc.call.Reply;
 import io.kvorum.server.grpc.call.ResponseHeaders;
@@ -23,14 +24,12 @@ import io.kvorum.server.grpc.range.PinnedRead.SizedRange;
 import java.util.List;
 import java.util.Optional;
 
-/// Runs unary range reads. Short ones run on the event loop, because handing them to another thread
-/// would cost more than the read itself. All others run on the threads `range-n`.
+/// Runs unary range reads. Each is first tried on the event loop, because handing a short read to
+/// another thread costs more than the read itself. That attempt is aborted as soon as it would
+/// touch the disk or more than a few rows, and [LargeReads] takes over.
 final class RangeReads {
-  /// The event loop reads at most this many rows to find out whether a range is short. If the range
-  /// is longer, a thread `range-n` reads these rows again.
-  private static final int INLINE_ROWS = 16;
-
-  private static final long INLINE_BYTES = 64 << 10;
+  /// A connection with this many reads on other threads skips the attempt, which would likely fail.
+  private static final int MAX_PENDING_TASKS = 16;
 
   private final LargeReads reads;
   private final ResponseHeaders headers;
@@ -62,35 +61,30 @@ final class RangeReads {
     reads.answer(request, reply, read -> sized(read, request, newest));
   }
 
-  /// Returns the answer if the range is a single key or has only a few rows.
+  /// Returns the response if the read is short, and the client has room for it.
   private Optional<RangeResponse> quick(RangeQuery query, RangeRequest request, long newest) {
-    long revision = request.getRevision();
+    ConnectionAccount connection = CallAccount.current().connection();
+    if (connection.pendingTasks() >= MAX_PENDING_TASKS) {
+      return Optional.empty();
+    }
     try (ReadTxn pinned = reads.pin(request)) {
-      if (query.range().isSingleKey() || query.range().isEmpty()) {
-        return Optional.of(response(header(pinned, newest), pinned.range(query, revision)));
-      }
-      if (revision > 0
-          || query.projection() == Projection.COUNT_ONLY
-          || query.isFiltered()
-          || !query.isInKeyOrder()) {
-        return Optional.empty();
-      }
-      RangeCursor cursor = pinned.at(revision).cursor(query);
-      List<KeyValue> pairs = cursor.next(INLINE_ROWS, INLINE_BYTES);
-      if (!cursor.isExhausted() || cursor.more()) {
-        return Optional.empty();
-      }
-      return Optional.of(
-          response(header(pinned, newest), new RangeResult(pairs, false, pairs.size())));
+      pinned.limitTo(AccessControl.INLINE);
+      RangeResponse response =
+          response(header(pinned, newest), pinned.range(query, request.getRevision()));
+      int bytes = response.getSerializedSize();
+      return bytes <= AccessControl.INLINE.bytes() && connection.admits(bytes)
+          ? Optional.of(response)
+          : Optional.empty();
+    } catch (ReadLimit.Exceeded _) {
+      return Optional.empty();
     }
   }
 
-  private Sized<RangeResponse> sized(PinnedRead read, RangeRequest request, long newest) {
+  private Sized<Answer<RangeResponse>> sized(PinnedRead read, RangeRequest request, long newest) {
     SizedRange range = read.size(read.state().at(request.getRevision()), ApiRanges.query(request));
     ResponseHeader header = header(read.state(), newest);
     return new Sized<>(
-        range.bytes(),
-        range.isMadeAtOnce(),
+        range.size(),
         () -> new Answer.Large<>(new LargeAnswer(parts(header, range.answer().get()))));
   }
 

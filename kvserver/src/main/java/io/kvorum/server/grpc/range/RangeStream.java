@@ -24,12 +24,13 @@ import io.kvorum.server.grpc.call.StreamReader;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
 
 /// One range stream (etcd API: KV.RangeStream, spec/api.md §3.1): the answer to a range request in
 /// chunks, all at the revision of the first.
 ///
 /// ```
-///   start ──▶ reading (thread range-n) ──chunk──▶ sending (event loop) ──last chunk──▶ done
+///   start ──▶ reading (on bulk pool)   ──chunk──▶ sending (event loop) ──last chunk──▶ done
 ///                 ▲                                   │
 ///                 └────────── client is ready ────────┘
 /// ```
@@ -38,7 +39,7 @@ import java.util.concurrent.Executor;
 /// the budget has room. Between two chunks it pins no state of the store, so a compaction can
 /// remove the revision that it reads. The stream then ends with the error `compacted`.
 ///
-/// Owned by the event loop of the call. While `reading` is true, a thread `range-n` uses
+/// Owned by the event loop of the call. While `reading` is true, a thread of the pool uses
 /// `position`, `sizes` and `reader`.
 final class RangeStream {
   private final RangeRequest request;
@@ -51,7 +52,7 @@ final class RangeStream {
   private final ResponseMemory memory;
 
   private Optional<Position> position = Optional.empty();
-  private boolean entered;
+  private boolean started;
   private boolean reading;
   private boolean ended;
 
@@ -71,7 +72,7 @@ final class RangeStream {
     this.call = call;
     this.loop = loop;
     this.streams = streams;
-    this.sizes = streams.newChunkSizes();
+    this.sizes = new ChunkSizes(streams.maxRequestBytes() / 2);
     this.reader = StreamReader.ofCurrentCall(streams.access());
     this.memory = new ResponseMemory(streams.budget(), loop, this::readNext, this::fail);
     call.setOnCancelHandler(this::closed);
@@ -81,26 +82,19 @@ final class RangeStream {
 
   /// Starts the stream from the newest state. Called on the event loop.
   void start() {
-    if (ended) {
-      return;
-    }
-    entered = streams.enter();
-    if (entered) {
-      readNext();
-    } else {
-      fail(GrpcErrors.TOO_MANY_REQUESTS);
-    }
+    started = true;
+    readNext();
   }
 
   void fail(Status status) {
     if (!ended) {
-      end();
+      ended = true;
       call.onError(status.asRuntimeException());
     }
   }
 
   private void readNext() {
-    if (!entered || ended || reading || !call.isReady()) {
+    if (!started || ended || reading || !call.isReady()) {
       return;
     }
     memory.sent();
@@ -108,13 +102,18 @@ final class RangeStream {
       return;
     }
     reading = true;
-    if (!streams.execute(this::read)) {
-      fail(GrpcErrors.TOO_MANY_REQUESTS);
+    try {
+      streams.threads().execute(this::read);
+    } catch (RejectedExecutionException _) {
+      fail(GrpcErrors.STOPPED);
     }
   }
 
-  /// Runs on a thread `range-n`.
+  /// Runs on the bulk pool.
   private void read() {
+    if (call.isCancelled()) {
+      return;
+    }
     try {
       Chunk chunk = position.isPresent() ? nextChunk(position.get()) : firstChunk();
       loop.execute(() -> send(chunk));
@@ -178,7 +177,7 @@ final class RangeStream {
     position = chunk.after;
     call.onNext(chunk.message);
     if (chunk.last) {
-      end();
+      ended = true;
       call.onCompleted();
     } else {
       readNext();
@@ -187,17 +186,8 @@ final class RangeStream {
 
   /// The last chunk has left, or will never leave.
   private void closed() {
-    end();
+    ended = true;
     memory.release();
-  }
-
-  private void end() {
-    if (!ended) {
-      ended = true;
-      if (entered) {
-        streams.leave();
-      }
-    }
   }
 
   /// Decides how many keys the next chunk contains. The first chunk has few keys, so that the
@@ -205,7 +195,9 @@ final class RangeStream {
   /// one thread at a time.
   static final class ChunkSizes {
     private static final int FIRST_KEYS = 10;
-    private static final int MAX_KEYS = 1 << 20;
+
+    /// Bounds the heap of a chunk of tiny keys, whose objects are far larger than their bytes.
+    private static final int MAX_KEYS = 1 << 14;
 
     private final int targetBytes;
     private int keys = FIRST_KEYS;

@@ -18,6 +18,7 @@ import io.kvorum.proto.etcd.TxnResponse;
 import io.kvorum.server.command.ApiRanges;
 import io.kvorum.server.command.GuardRule;
 import io.kvorum.server.grpc.call.GrpcErrors;
+import io.kvorum.server.grpc.call.ReadBudget.Size;
 import io.kvorum.server.grpc.call.Reply;
 import io.kvorum.server.grpc.call.ResponseHeaders;
 import io.kvorum.server.grpc.range.LargeAnswer.Part;
@@ -69,27 +70,24 @@ public final class TxnReads {
     reads.answer(request, reply, read -> sized(read, request));
   }
 
-  private Sized<TxnResponse> sized(PinnedRead read, TxnRequest request) {
+  private Sized<Answer<TxnResponse>> sized(PinnedRead read, TxnRequest request) {
     ReadTxn pinned = read.state();
     boolean succeeded = request.getCompareList().stream().allMatch(guard -> holds(guard, pinned));
     List<RequestOp> operations = succeeded ? request.getSuccessList() : request.getFailureList();
     meter.accept(operations.size());
     List<SizedRange> ranges = new ArrayList<>(operations.size());
-    long bytes = 0;
+    Size size = Size.ZERO;
     for (RequestOp operation : operations) {
       SizedRange range = sized(read, operation.getRequestRange());
       ranges.add(range);
-      bytes += range.bytes();
+      size = size.plus(range.size());
     }
     ResponseFields fields =
         new ResponseFields(
             headers.at(pinned.head()),
             ResponseHeader.newBuilder().setRevision(pinned.head()).build(),
             succeeded);
-    return new Sized<>(
-        bytes,
-        ranges.stream().anyMatch(SizedRange::isMadeAtOnce),
-        () -> new Answer.Large<>(new LargeAnswer(parts(fields, ranges))));
+    return new Sized<>(size, () -> new Answer.Large<>(new LargeAnswer(parts(fields, ranges))));
   }
 
   /// Sizes one range of the transaction. Unlike in a plain range request, a negative revision below

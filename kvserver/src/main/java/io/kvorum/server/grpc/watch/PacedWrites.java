@@ -1,7 +1,7 @@
 package io.kvorum.server.grpc.watch;
 
 import io.kvorum.server.grpc.call.CallResets;
-import io.kvorum.server.transport.MessageBody;
+import io.kvorum.server.transport.CallStream;
 import java.time.Duration;
 import java.util.concurrent.Future;
 import org.jspecify.annotations.Nullable;
@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 /// Writes the events of large revisions to one watch call, as fast as the client takes them. If the
 /// client is too slow, the call is reset. Owned by the event loop of the call.
 final class PacedWrites {
-  private final MessageBody body;
+  private final CallStream body;
   private final Runnable cutOff;
   private final Patience patience;
 
@@ -28,7 +28,7 @@ final class PacedWrites {
 
   /// Writes to the call that the current thread is opening.
   PacedWrites(Patience patience) {
-    this.body = CallResets.bodyOfCurrentCall().orElseThrow();
+    this.body = CallResets.streamOfCurrentCall().orElseThrow();
     this.cutOff = CallResets.cutOffOfCurrentCall();
     this.patience = patience;
   }

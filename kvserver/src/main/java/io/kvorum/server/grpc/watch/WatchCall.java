@@ -9,6 +9,7 @@ import io.kvorum.mvcc.watch.WatchMessage;
 import io.kvorum.mvcc.watch.WatchSink;
 import io.kvorum.mvcc.watch.WatchStream;
 import io.kvorum.proto.etcd.WatchRequest;
+import io.kvorum.server.admission.CallAccount;
 import io.kvorum.server.command.AuthRefusal;
 import io.kvorum.server.grpc.call.GrpcErrors;
 import io.kvorum.server.grpc.call.ResponseMemory;
@@ -28,9 +29,13 @@ import org.jspecify.annotations.Nullable;
 /// wait for a slow client or for the end of a [ManyEventsAnswer]. The call stays open after the
 /// client has half-closed it. Owned by the event loop of the call.
 final class WatchCall extends ServerCall.Listener<WatchRequest> implements WatchSink {
+  /// The heap that a watch stream takes, in addition to its call and its watchers.
+  private static final int STREAM_BYTES = 1_536;
+
   private final ServerCall<WatchRequest, WatchFrame> call;
   private final WatchService service;
   private final StreamReader reader;
+  private final CallAccount account = CallAccount.current();
   private final Executor loop;
   private final WatchStream stream;
   private final ProgressTimers.Ticking ticking;
@@ -39,6 +44,7 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> implements Watch
   private final ArrayDeque<WatchMessage> heldBack = new ArrayDeque<>();
   private final Set<Long> ending = new TreeSet<>(); // watchers that have missed an event
   private @Nullable ManyEventsAnswer sending; // null unless a large revision is being sent
+  private long chargedBytes;
   private boolean readWhenReady;
   private boolean ended;
 
@@ -55,6 +61,7 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> implements Watch
     this.memory = new ResponseMemory(service.budget, loop, this::onReady, this::fail);
     this.stream = service.hub.open(this, loop);
     this.ticking = service.timers.start(loop, stream::tick);
+    chargeWatchers();
     call.sendHeaders(new Metadata());
     call.request(1);
   }
@@ -70,6 +77,7 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> implements Watch
       case PROGRESS_REQUEST -> stream.requestProgress();
       case REQUESTUNION_NOT_SET -> {}
     }
+    chargeWatchers();
     if (isReady()) {
       call.request(1);
     } else {
@@ -83,9 +91,17 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> implements Watch
         isValid ? reader.refusalToBegin(request.range()) : Optional.empty();
     if (refusal.isPresent()) {
       stream.deny(reason(refusal.get()));
+    } else if (!account.connection().admits(WatchStream.heapBytesOf(request.range()))) {
+      stream.deny(GrpcErrors.inGo(GrpcErrors.TOO_MANY_REQUESTS));
     } else {
       stream.create(request);
     }
+  }
+
+  private void chargeWatchers() {
+    long bytes = STREAM_BYTES + stream.heapBytes();
+    account.charge(bytes - chargedBytes);
+    chargedBytes = bytes;
   }
 
   private static String reason(AuthRefusal refusal) {

@@ -28,9 +28,14 @@ public final class WatchRequests {
         options(request));
   }
 
+  /// Copies the bounds. As slices, they would keep the whole request in memory.
   private static KeyRange range(WatchCreateRequest request) {
     ByteString key = request.getKey().isEmpty() ? SMALLEST_KEY : request.getKey();
-    return KeyRange.of(key, request.getRangeEnd());
+    return KeyRange.of(copy(key), copy(request.getRangeEnd()));
+  }
+
+  private static ByteString copy(ByteString slice) {
+    return ByteString.copyFrom(slice.asReadOnlyByteBuffer());
   }
 
   private static Set<Option> options(WatchCreateRequest request) {

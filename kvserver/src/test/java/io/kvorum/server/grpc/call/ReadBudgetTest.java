@@ -3,8 +3,12 @@ package io.kvorum.server.grpc.call;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.server.ManualClock;
+import io.kvorum.server.admission.CallAccount;
+import io.kvorum.server.admission.ClientBudget;
+import io.kvorum.server.admission.ConnectionAccount;
 import io.kvorum.server.grpc.call.ReadBudget.Refusal;
 import io.kvorum.server.grpc.call.ReadBudget.Reservation;
+import io.kvorum.server.grpc.call.ReadBudget.Size;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -13,11 +17,90 @@ import org.junit.jupiter.api.Test;
 
 class ReadBudgetTest {
   private static final ReadBudget.Limits LIMITS =
-      new ReadBudget.Limits(100, 2, Duration.ofSeconds(10), Duration.ofSeconds(30), 10);
+      new ReadBudget.Limits(100, 50, 2, Duration.ofSeconds(10), Duration.ofSeconds(30), 10);
 
   private final ManualClock clock = new ManualClock();
   private final ReadBudget budget = new ReadBudget(LIMITS, clock);
   private final List<String> told = new ArrayList<>();
+  private final ClientBudget clients = new ClientBudget(1L << 30, 100_000);
+  private final CallAccount alice = callOf("alice");
+  private final CallAccount bob = callOf("bob");
+
+  @Test
+  void backlogOfOneClient_anotherArrives_goesNextButOne() {
+    Reservation first = reserve("first", 100);
+    Reservation second = reserve("second", 100);
+    Reservation other = reserve(bob, "other", 100);
+    first.release();
+    reserve("third", 100);
+    reserve(bob, "last", 100).release();
+
+    second.release();
+    other.release();
+
+    assertThat(told).containsSubsequence("second granted", "other granted", "third granted");
+  }
+
+  @Test
+  void queueFull_anotherClientArrives_displacesTheLongestBacklog() {
+    reserve("a", 100);
+    reserve("b", 1);
+    reserve("c", 1);
+
+    reserve(bob, "other", 1);
+
+    assertThat(told).containsExactly("a granted", "c refused Overloaded[]");
+  }
+
+  @Test
+  void sortedResponses_heapUsedUp_wait() {
+    budget.reserve(alice, new Size(10, 30), new Listener("first"));
+
+    budget.reserve(alice, new Size(10, 30), new Listener("second"));
+    budget.reserve(alice, new Size(10, 51), new Listener("third"));
+
+    assertThat(told)
+        .containsExactly("first granted", "third refused NeverFits[bytes=51, limitBytes=50]");
+  }
+
+  @Test
+  void unreadResponse_anotherWaitsForTwoSeconds_isPreempted() {
+    reserve("unread", 100);
+    alice.connection().chargeBuffer(1 << 20);
+    reserve(bob, "other", 1);
+
+    clock.advance(Duration.ofSeconds(2));
+    budget.tick();
+
+    assertThat(told).containsExactly("unread granted", "unread overdue");
+  }
+
+  @Test
+  void responseBeingRead_anotherWaits_isNotPreempted() {
+    reserve("slow", 100);
+    alice.connection().chargeBuffer(10 << 20);
+    reserve(bob, "other", 1);
+
+    for (int second = 0; second < 8; second++) {
+      alice.connection().chargeBuffer(-(1 << 20));
+      clock.advance(Duration.ofSeconds(1));
+      budget.tick();
+    }
+
+    assertThat(told).containsExactly("slow granted");
+  }
+
+  @Test
+  void oneUserHoldsAllOnTwoConnections_anotherWaitsForFourSeconds_oldestIsPreempted() {
+    reserve("oldest", 50);
+    reserve(callOf("alice"), "newest", 50);
+    reserve(bob, "other", 1);
+
+    clock.advance(Duration.ofSeconds(4));
+    budget.tick();
+
+    assertThat(told).containsExactly("oldest granted", "newest granted", "oldest overdue");
+  }
 
   @Test
   void budgetUsedUp_released_isGivenToTheNextInLine() {
@@ -38,9 +121,10 @@ class ReadBudgetTest {
   void answerLargerThanTheBudget_requested_isRefusedImmediately() {
     reserve("whole", 100);
 
-    reserve("more", 101);
+    budget.reserve(alice, new Size(101, 1), new Listener("more"));
 
-    assertThat(told).containsExactly("whole granted", "more refused NEVER_FITS");
+    assertThat(told)
+        .containsExactly("whole granted", "more refused NeverFits[bytes=101, limitBytes=100]");
   }
 
   /// An answer of 1,000 bytes may hold memory for 130 s: 30 s of grace, and 100 s at 10 bytes per
@@ -48,7 +132,7 @@ class ReadBudgetTest {
   @Test
   void threeAnswersInSlices_requested_thirdWaitsForTheFirstTwo() {
     for (String name : List.of("first", "second", "third")) {
-      var _ = budget.reserveForSlices(1_000, new Listener(name));
+      var _ = reserve(name, 1_000);
     }
     assertThat(told).containsExactly("first granted", "second granted");
 
@@ -56,7 +140,7 @@ class ReadBudgetTest {
     budget.tick();
 
     assertThat(told)
-        .containsExactly("first granted", "second granted", "third refused WAITED_TOO_LONG");
+        .containsExactly("first granted", "second granted", "third refused Overloaded[]");
   }
 
   @Test
@@ -67,7 +151,7 @@ class ReadBudgetTest {
 
     reserve("d", 1);
 
-    assertThat(told).containsExactly("a granted", "d refused QUEUE_FULL");
+    assertThat(told).containsExactly("a granted", "d refused Overloaded[]");
     assertThat(budget.waitingCount()).isEqualTo(2);
   }
 
@@ -81,7 +165,7 @@ class ReadBudgetTest {
 
     budget.tick();
 
-    assertThat(told).containsExactly("holder granted", "early refused WAITED_TOO_LONG");
+    assertThat(told).containsExactly("holder granted", "early refused Overloaded[]");
     assertThat(budget.waitingCount()).isEqualTo(1);
   }
 
@@ -97,7 +181,7 @@ class ReadBudgetTest {
     budget.tick();
 
     assertThat(told)
-        .containsExactly("holder granted", "large refused WAITED_TOO_LONG", "small granted");
+        .containsExactly("holder granted", "large refused Overloaded[]", "small granted");
   }
 
   @Test
@@ -145,14 +229,18 @@ class ReadBudgetTest {
   void randomUse_always_staysWithinTheBudgetAndEndsEmpty() {
     ReadBudget wide =
         new ReadBudget(
-            new ReadBudget.Limits(1000, 50, Duration.ofSeconds(10), Duration.ofSeconds(30), 10),
+            new ReadBudget.Limits(1000, 0, 50, Duration.ofSeconds(10), Duration.ofSeconds(30), 10),
             clock);
     SplittableRandom random = new SplittableRandom(11);
     List<Reservation> open = new ArrayList<>();
 
     for (int step = 0; step < 20_000; step++) {
       if (open.isEmpty() || random.nextInt(5) < 3) {
-        open.add(wide.reserve(1 + random.nextInt(1000), new Listener("r" + step)));
+        open.add(
+            wide.reserve(
+                callOf("user" + random.nextInt(4)),
+                new Size(1 + random.nextInt(1000), 0),
+                new Listener("r" + step)));
       } else {
         open.remove(random.nextInt(open.size())).release();
       }
@@ -168,7 +256,17 @@ class ReadBudgetTest {
   }
 
   private Reservation reserve(String name, long bytes) {
-    return budget.reserve(bytes, new Listener(name));
+    return reserve(alice, name, bytes);
+  }
+
+  private Reservation reserve(CallAccount call, String name, long bytes) {
+    return budget.reserve(call, new Size(bytes, 0), new Listener(name));
+  }
+
+  private CallAccount callOf(String user) {
+    ConnectionAccount connection = clients.open("10.0.0.1", () -> {});
+    connection.authenticate(user);
+    return connection.openCall();
   }
 
   private final class Listener implements ReadBudget.Holder {

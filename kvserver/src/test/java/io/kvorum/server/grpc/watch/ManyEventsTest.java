@@ -22,8 +22,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Sends the events of a large revision over a real connection, without gRPC's own buffers
-/// (decision 20). The tests also confirm what [io.kvorum.server.transport.MessageBody] assumes
-/// about grpc-java and Netty.
+/// (decision 20). The tests also confirm what [io.kvorum.server.transport.CallStream] assumes about
+/// grpc-java and Netty.
 class ManyEventsTest {
   private static final int KEYS = 20_000;
   private static final int FRAGMENT_BYTES = 2 << 20;

@@ -41,6 +41,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
 
 /// A store, a watch hub and the watch service on a real port. The test itself applies the writes.
 final class WatchTestMember implements AutoCloseable {
@@ -53,6 +54,7 @@ final class WatchTestMember implements AutoCloseable {
   private static final PortLimits LIMITS =
       new PortLimits(
           1_000,
+          64L << 20,
           1_000,
           2 << 20,
           new MemberConfig.KeepAlive(Duration.ofSeconds(5), Duration.ofHours(2), Duration.ZERO),
@@ -92,8 +94,7 @@ final class WatchTestMember implements AutoCloseable {
                 new ConfirmedReads(
                     (loop, _, callback) -> loop.execute(callback::ready),
                     new FixedStanding(true, false),
-                    loops),
-                Runnable::run));
+                    loops)));
     port =
         ClientPort.open(
             LIMITS,
@@ -105,7 +106,8 @@ final class WatchTestMember implements AutoCloseable {
                     new ListenPoint.GrpcCalls(
                         List.of(service.bindService()),
                         List.of(),
-                        List.of(ClientServices.resets())),
+                        List.of(ClientServices.resets()),
+                        UnaryOperator.identity()),
                     exchange -> exchange.send(HttpAnswer.text(404, "")))));
   }
 

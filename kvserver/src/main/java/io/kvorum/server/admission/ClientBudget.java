@@ -1,0 +1,269 @@
+package io.kvorum.server.admission;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.ToLongFunction;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// The memory and the connection slots that all clients of a member share (decision 38).
+///
+/// ```
+/// 0 ──────────────── soft limit (3/4) ──────────────── limit
+///   everyone is admitted   │  the heaviest client's       │  the heaviest client's largest
+///                          │  requests are rejected       │  connection is closed
+/// ```
+///
+/// The heaviest client is the tenant that holds the most. Anonymous tenants never displace
+/// authenticated ones, and they pay first unless they hold only a small reserve, which keeps health
+/// checks and `Authenticate` working. Connection slots follow the same rule.
+///
+/// Thread-safe. Charges take no shared lock while the budget has room. The lock may be held while
+/// an account is locked, but never the other way around.
+public final class ClientBudget {
+  private static final Logger log = LoggerFactory.getLogger(ClientBudget.class);
+
+  /// A connection that holds no more than this is never rejected, so that ordinary small requests
+  /// get through even if they share a tenant with an attacker.
+  private static final long MIN_SHARE_BYTES = 256 << 10;
+
+  /// Anonymous clients keep one part in this many of the memory and of the slots.
+  private static final int ANONYMOUS_RESERVE_DIVISOR = 8;
+
+  private final long limitBytes;
+  private final int maxConnections;
+  private final AtomicLong usedBytes = new AtomicLong();
+  private final AtomicLong closingBytes = new AtomicLong(); // the part that is about to be freed
+  private final AtomicLong rejections = new AtomicLong();
+  private final AtomicLong evictions = new AtomicLong();
+  private final Object lock = new Object();
+
+  @GuardedBy("lock")
+  private final Map<Tenant, Share> shares = new HashMap<>();
+
+  @GuardedBy("lock")
+  private final Slots slots = new Slots();
+
+  private static final class Slots {
+    long lastId;
+    int open;
+    int authenticated;
+  }
+
+  /// What one tenant holds. `bytes` includes closed connections whose work is still queued.
+  static final class Share {
+    private final boolean isAnonymous;
+    private final AtomicLong bytes = new AtomicLong();
+    private final Set<ConnectionAccount> connections = new HashSet<>(); // guarded by the lock
+
+    private Share(Tenant tenant) {
+      this.isAnonymous = tenant instanceof Tenant.Anonymous;
+    }
+
+    private long openBytes() {
+      return connections.stream().mapToLong(ConnectionAccount::chargedBytes).sum();
+    }
+
+    private Optional<ConnectionAccount> largest() {
+      return connections.stream().max(Comparator.comparingLong(ConnectionAccount::chargedBytes));
+    }
+  }
+
+  public ClientBudget(long limitBytes, int maxConnections) {
+    this.limitBytes = limitBytes;
+    this.maxConnections = maxConnections;
+  }
+
+  static ConnectionAccount unlimitedConnection() {
+    return new ClientBudget(Long.MAX_VALUE / 2, Integer.MAX_VALUE).open("", () -> {});
+  }
+
+  /// Opens the account of a new connection. If all slots are taken, an anonymous connection is
+  /// evicted; the new one only if there is no other.
+  ///
+  /// @param address the client's IP address
+  /// @param disconnect closes the connection when it is evicted. It may be called on any thread and
+  ///   in the middle of an allocation, so it must only schedule the close
+  public ConnectionAccount open(String address, Runnable disconnect) {
+    Tenant tenant = new Tenant.Anonymous(address);
+    synchronized (lock) {
+      if (shares.size() > 2 * slots.open) {
+        shares.values().removeIf(share -> share.connections.isEmpty() && share.bytes.get() == 0);
+      }
+      Share share = shares.computeIfAbsent(tenant, Share::new);
+      ConnectionAccount account =
+          new ConnectionAccount(this, new ClientId(tenant, ++slots.lastId), share, disconnect);
+      join(share, account);
+      if (slots.open > maxConnections) {
+        freeSlot(true, account);
+      }
+      return account;
+    }
+  }
+
+  void move(ConnectionAccount account, Tenant tenant) {
+    synchronized (lock) {
+      if (account.isClosed()) {
+        return;
+      }
+      leave(account);
+      Share share = shares.computeIfAbsent(tenant, Share::new);
+      account.moveTo(tenant, share);
+      join(share, account);
+      if (slots.authenticated > maxConnections - maxConnections / ANONYMOUS_RESERVE_DIVISOR) {
+        freeSlot(false, account);
+      }
+    }
+  }
+
+  void close(ConnectionAccount account) {
+    synchronized (lock) {
+      if (!account.isClosed()) {
+        leave(account);
+        account.markClosed();
+      }
+    }
+  }
+
+  @GuardedBy("lock")
+  private void join(Share share, ConnectionAccount account) {
+    share.connections.add(account);
+    slots.open++;
+    slots.authenticated += share.isAnonymous ? 0 : 1;
+  }
+
+  @GuardedBy("lock")
+  private void leave(ConnectionAccount account) {
+    Share share = account.share();
+    share.connections.remove(account);
+    slots.open--;
+    slots.authenticated -= share.isAnonymous ? 0 : 1;
+  }
+
+  @GuardedBy("lock")
+  private void freeSlot(boolean isAnonymous, ConnectionAccount newcomer) {
+    Share own = newcomer.share();
+    ToLongFunction<Share> others = share -> share.connections.size() - (share.equals(own) ? 1 : 0);
+    evict(
+        heaviest(isAnonymous, others).stream()
+            .flatMap(share -> share.connections.stream())
+            .filter(account -> !account.equals(newcomer))
+            .min(Comparator.comparingLong(ConnectionAccount::value))
+            .orElse(newcomer),
+        "too many connections");
+  }
+
+  void post(Share share, long bytes, boolean isClosing) {
+    share.bytes.addAndGet(bytes);
+    usedBytes.addAndGet(bytes);
+    if (isClosing) {
+      closingBytes.addAndGet(bytes);
+    }
+  }
+
+  /// A client is over its share if it would hold at least half as much as the heaviest one. The
+  /// margin stops equally greedy clients from taking turns at being second.
+  boolean admits(ConnectionAccount account, long bytes) {
+    if (usedBytes.get() + bytes <= softLimitBytes()) {
+      return true;
+    }
+    long ownBytes = account.chargedBytes() + bytes;
+    if (ownBytes <= MIN_SHARE_BYTES) {
+      return true;
+    }
+    synchronized (lock) {
+      Share share = account.share();
+      long mostBytes = payer(share, each -> each.bytes.get()).bytes.get();
+      long largestBytes = share.largest().map(ConnectionAccount::chargedBytes).orElse(0L);
+      boolean isOverShare =
+          share.isAnonymous == anonymousPay(share, each -> each.bytes.get())
+              && share.bytes.get() + bytes >= mostBytes / 2
+              && ownBytes >= largestBytes / 2;
+      if (isOverShare) {
+        rejections.incrementAndGet();
+      }
+      return !isOverShare;
+    }
+  }
+
+  /// Evicts connections until the others fit. Called after `cause` has been charged.
+  void reclaim(ConnectionAccount cause) {
+    if (usedBytes.get() <= limitBytes || cause.isClosed()) {
+      return;
+    }
+    synchronized (lock) {
+      while (usedBytes.get() - closingBytes.get() > limitBytes && !cause.isClosed()) {
+        evict(payer(cause.share(), Share::openBytes).largest().orElse(cause), "out of memory");
+      }
+      // An evicted connection frees its memory a little later. Its tenant must not outrun that.
+      if (usedBytes.get() > limitBytes + limitBytes / 4
+          && cause.chargedBytes() > MIN_SHARE_BYTES / 8
+          && payer(cause.share(), share -> share.bytes.get()).equals(cause.share())) {
+        evict(cause, "out of memory");
+      }
+    }
+  }
+
+  /// Returns the tenant that has to give way when `claimant` needs memory.
+  @GuardedBy("lock")
+  private Share payer(Share claimant, ToLongFunction<Share> bytes) {
+    return heaviest(anonymousPay(claimant, bytes), bytes).orElse(claimant);
+  }
+
+  @GuardedBy("lock")
+  private boolean anonymousPay(Share claimant, ToLongFunction<Share> bytes) {
+    return claimant.isAnonymous
+        || shares.values().stream().filter(share -> share.isAnonymous).mapToLong(bytes).sum()
+            > limitBytes / ANONYMOUS_RESERVE_DIVISOR;
+  }
+
+  @GuardedBy("lock")
+  private Optional<Share> heaviest(boolean isAnonymous, ToLongFunction<Share> weight) {
+    return shares.values().stream()
+        .filter(share -> share.isAnonymous == isAnonymous)
+        .max(Comparator.comparingLong(weight));
+  }
+
+  @GuardedBy("lock")
+  private void evict(ConnectionAccount victim, String reason) {
+    if (victim.isClosed()) {
+      return;
+    }
+    log.atWarn()
+        .addKeyValue("client", victim.client().tenant())
+        .addKeyValue("bytes", victim.chargedBytes())
+        .addKeyValue("reason", reason)
+        .log("evicted a client connection");
+    evictions.incrementAndGet();
+    close(victim);
+    victim.disconnect();
+  }
+
+  long softLimitBytes() {
+    return limitBytes - limitBytes / 4;
+  }
+
+  public long limitBytes() {
+    return limitBytes;
+  }
+
+  public long usedBytes() {
+    return usedBytes.get();
+  }
+
+  /// How often a client was denied memory because it was over its share.
+  public long rejectionCount() {
+    return rejections.get();
+  }
+
+  /// How many connections were closed to make room for others.
+  public long evictionCount() {
+    return evictions.get();
+  }
+}

@@ -1,0 +1,72 @@
+package io.kvorum.server.grpc.call;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.Descriptors.Descriptor;
+import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.WireFormat;
+import java.io.IOException;
+import java.util.ArrayDeque;
+import java.util.Deque;
+
+/// Estimates the heap that the objects of a protobuf message will take, without creating them. Two
+/// bytes on the wire can become an object of a hundred, so the encoded size is no bound.
+final class DecodedSize {
+  /// The largest message object of the API, and its place in a list.
+  private static final int MESSAGE_BYTES = 112;
+
+  /// A slice of the encoded message, or the header of a string.
+  private static final int VALUE_BYTES = 48;
+
+  /// One element of a packed list of numbers, which may take a single byte on the wire.
+  private static final int NUMBER_BYTES = 8;
+
+  private record Parent(Descriptor type, int limit) {}
+
+  private DecodedSize() {}
+
+  /// Returns the estimate, without the bytes of `encoded` itself. For a message that is nested more
+  /// than `maxDepth` levels deep, it covers only what the parser reads before it gives up.
+  ///
+  /// @throws IOException if the message is malformed
+  static long of(ByteString encoded, Descriptor root, int maxDepth) throws IOException {
+    CodedInputStream input = encoded.newCodedInput();
+    input.setRecursionLimit(maxDepth);
+    Deque<Parent> parents = new ArrayDeque<>(0);
+    Descriptor type = root;
+    long bytes = MESSAGE_BYTES;
+    while (parents.size() <= maxDepth) {
+      int tag = input.readTag();
+      if (tag == 0) {
+        if (parents.isEmpty()) {
+          break;
+        }
+        Parent parent = parents.pop();
+        input.popLimit(parent.limit());
+        type = parent.type();
+        continue;
+      }
+      FieldDescriptor field = type.findFieldByNumber(WireFormat.getTagFieldNumber(tag));
+      if (field == null || WireFormat.getTagWireType(tag) != WireFormat.WIRETYPE_LENGTH_DELIMITED) {
+        bytes += field != null && field.isRepeated() ? NUMBER_BYTES : 0;
+        var _ = input.skipField(tag);
+      } else if (field.getType() == FieldDescriptor.Type.MESSAGE) {
+        parents.push(new Parent(type, input.pushLimit(input.readRawVarint32())));
+        type = field.getMessageType();
+        bytes += MESSAGE_BYTES;
+      } else {
+        int length = input.readRawVarint32();
+        input.skipRawBytes(length);
+        bytes += VALUE_BYTES + (long) length * copiedBytesPerByte(field);
+      }
+    }
+    return bytes;
+  }
+
+  private static int copiedBytesPerByte(FieldDescriptor field) {
+    if (field.getType() == FieldDescriptor.Type.BYTES) {
+      return 0;
+    }
+    return field.getType() == FieldDescriptor.Type.STRING ? Character.BYTES : NUMBER_BYTES;
+  }
+}

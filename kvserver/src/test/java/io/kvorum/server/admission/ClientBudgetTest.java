@@ -1,0 +1,148 @@
+package io.kvorum.server.admission;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SplittableRandom;
+import org.junit.jupiter.api.Test;
+
+class ClientBudgetTest {
+  private static final long MIB = 1 << 20;
+
+  private final ClientBudget budget = new ClientBudget(32 * MIB, 8);
+  private final List<String> evicted = new ArrayList<>();
+
+  @Test
+  void heaviestUserAtTheSoftLimit_bothAsk_onlyTheOtherIsAdmitted() {
+    ConnectionAccount greedy = user("greedy");
+    ConnectionAccount modest = user("modest");
+
+    greedy.chargeHeap(24 * MIB);
+
+    assertThat(greedy.admits(1)).isFalse();
+    assertThat(modest.admits(3 * MIB)).isTrue();
+    assertThat(evicted).isEmpty();
+  }
+
+  @Test
+  void budgetFull_newcomerAllocates_heaviestTenantLosesItsLargestConnection() {
+    user("single").chargeHeap(12 * MIB);
+    user("spread", "spread-small").chargeHeap(9 * MIB);
+    user("spread", "spread-large").chargeBuffer(10 * MIB);
+
+    user("newcomer").chargeHeap(2 * MIB);
+
+    assertThat(evicted).containsExactly("spread-large");
+  }
+
+  @Test
+  void budgetFullOfUsers_anonymousClientAllocates_paysItself() {
+    user("alice").chargeHeap(31 * MIB);
+
+    anonymous("10.0.0.1").chargeBuffer(2 * MIB);
+
+    assertThat(evicted).containsExactly("10.0.0.1");
+  }
+
+  @Test
+  void anonymousClientsBeyondTheirReserve_userAllocates_payEvenIfTheUserHoldsMore() {
+    anonymous("10.0.0.1").chargeHeap(5 * MIB);
+    ConnectionAccount alice = user("alice");
+    alice.chargeHeap(26 * MIB);
+    assertThat(alice.admits(2 * MIB)).isTrue();
+
+    alice.chargeHeap(2 * MIB);
+
+    assertThat(evicted).containsExactly("10.0.0.1");
+  }
+
+  @Test
+  void attackerFromTheSameAddress_budgetNearlyFull_smallRequestIsAdmitted() {
+    anonymous("10.0.0.1").chargeHeap(30 * MIB);
+
+    assertThat(anonymous("10.0.0.1").admits(4_000)).isTrue();
+  }
+
+  @Test
+  void prepaidBuffers_exceedTheBudget_areNotCharged() {
+    ConnectionAccount reader = user("reader");
+    reader.prepay(60 * MIB);
+
+    reader.chargeBuffer(61 * MIB);
+    reader.chargeHeap(2 * MIB);
+
+    assertThat(budget.usedBytes()).isEqualTo(3 * MIB);
+  }
+
+  @Test
+  void allSlotsTaken_anotherAddressConnects_addressWithTheMostLosesAnIdleConnection() {
+    anonymous("10.0.0.2");
+    for (int i = 0; i < 6; i++) {
+      budget.open("10.0.0.1", () -> evicted.add("busy")).openCall();
+    }
+    budget.open("10.0.0.1", () -> evicted.add("idle")).openCall().end();
+
+    anonymous("10.0.0.3");
+
+    assertThat(evicted).containsExactly("idle");
+  }
+
+  @Test
+  void oneUserTakesEverySlot_anotherAuthenticates_getsOne() {
+    for (int i = 0; i < 7; i++) {
+      user("greedy");
+    }
+
+    ConnectionAccount modest = user("modest");
+
+    assertThat(modest.isClosed()).isFalse();
+    assertThat(evicted).containsExactly("greedy");
+  }
+
+  @Test
+  void anonymousFlood_slotsRunOut_neverDisplacesUsers() {
+    for (int i = 0; i < 7; i++) {
+      user("alice");
+    }
+
+    for (int i = 0; i < 20; i++) {
+      anonymous("10.0.0.1");
+    }
+
+    assertThat(evicted).hasSize(19).containsOnly("10.0.0.1");
+  }
+
+  @Test
+  void randomUse_always_staysWithinTheLimitAndEndsEmpty() {
+    SplittableRandom random = new SplittableRandom(17);
+    List<CallAccount> calls = new ArrayList<>();
+
+    for (int step = 0; step < 5_000; step++) {
+      String name = "10.0.0." + random.nextInt(3);
+      calls.add((random.nextBoolean() ? user(name) : anonymous(name)).openCall());
+      calls.get(random.nextInt(calls.size())).charge(random.nextLong(12 * MIB));
+      calls.stream().filter(call -> call.connection().isClosed()).forEach(CallAccount::end);
+      calls.removeIf(CallAccount::hasEnded);
+      assertThat(budget.usedBytes()).isBetween(0L, 32 * MIB);
+      assertThat(calls).hasSizeLessThanOrEqualTo(8);
+    }
+
+    calls.forEach(CallAccount::end);
+    assertThat(budget.usedBytes()).isZero();
+  }
+
+  private ConnectionAccount anonymous(String address) {
+    return budget.open(address, () -> evicted.add(address));
+  }
+
+  private ConnectionAccount user(String name) {
+    return user(name, name);
+  }
+
+  private ConnectionAccount user(String name, String connectionName) {
+    ConnectionAccount account = budget.open("10.0.0.9", () -> evicted.add(connectionName));
+    account.authenticate(name);
+    return account;
+  }
+}

@@ -1,0 +1,83 @@
+package io.kvorum.server.admission;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kvorum.server.ManualClock;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class FairLimiterTest {
+  private final ManualClock clock = new ManualClock();
+  private final FairLimiter limiter = new FairLimiter(100, Duration.ofSeconds(7), clock);
+  private final ClientBudget budget = new ClientBudget(1 << 20, 10);
+  private final CallAccount greedy = budget.open("10.0.0.1", () -> {}).openCall();
+  private final CallAccount modest = budget.open("10.0.0.2", () -> {}).openCall();
+  private final List<String> events = new ArrayList<>();
+
+  @Test
+  void operationLargerThanTheCapacity_nothingInFlight_startsAndBlocksOthers() {
+    submit(greedy, "huge", 500);
+
+    submit(greedy, "next", 1);
+
+    assertThat(events).containsExactly("huge started");
+  }
+
+  @Test
+  void backlogOfOneClient_capacityIsReleased_anotherOvertakesIt() {
+    for (String name : List.of("a", "b", "c", "d")) {
+      submit(greedy, name, 100);
+    }
+    submit(modest, "other", 100);
+
+    limiter.release(100);
+    limiter.release(100);
+
+    assertThat(events).containsExactly("a started", "b started", "other started");
+  }
+
+  @Test
+  void waitingOperations_turnComesTooLate_areRejectedWithoutTakingCapacity() {
+    submit(greedy, "running", 100);
+    submit(greedy, "late", 100);
+    clock.advance(Duration.ofSeconds(7));
+    submit(greedy, "fresh", 100);
+
+    limiter.release(100);
+
+    assertThat(events).containsExactly("running started", "late rejected", "fresh started");
+  }
+
+  @Test
+  void waitingOperation_callIsCancelled_staysChargedUntilItIsRejected() {
+    submit(greedy, "running", 100);
+    modest.charge(3_000);
+    submit(modest, "cancelled", 100);
+
+    modest.end();
+    assertThat(budget.usedBytes()).isEqualTo(3_000);
+    limiter.release(100);
+
+    assertThat(events).containsExactly("running started", "cancelled rejected");
+    assertThat(budget.usedBytes()).isZero();
+  }
+
+  private void submit(CallAccount call, String name, long cost) {
+    limiter.submit(
+        call,
+        cost,
+        new FairLimiter.Operation() {
+          @Override
+          public void start() {
+            events.add(name + " started");
+          }
+
+          @Override
+          public void reject() {
+            events.add(name + " rejected");
+          }
+        });
+  }
+}
