@@ -11,7 +11,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ArrayBlockingQueue;
-import java.util.concurrent.ExecutorService;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
@@ -31,7 +30,7 @@ public final class PeerTls implements PeerEncryption, AutoCloseable {
   private final TlsConfig config;
   private final Consumer<Tls> observer;
   private final AtomicReference<@Nullable Tls> tls = new AtomicReference<>();
-  private final ExecutorService handshakes =
+  private final ThreadPoolExecutor handshakes =
       new ThreadPoolExecutor(
           1,
           1,
@@ -81,8 +80,15 @@ public final class PeerTls implements PeerEncryption, AutoCloseable {
 
   @Override
   public void accept(Channel channel) {
-    channel.pipeline().addLast(started().accepting(handshakes));
+    channel.pipeline().addLast(started().accepting(step -> runWhileOpen(channel, step)));
     channel.pipeline().addLast(new AddressCheck(started(), config.trust()));
+  }
+
+  /// Queues a handshake step, and drops it if the connection closes first. The limit on half-open
+  /// connections thus also bounds the queue and the TLS state that its steps keep alive.
+  private void runWhileOpen(Channel channel, Runnable step) {
+    handshakes.execute(step);
+    var _ = channel.closeFuture().addListener(_ -> handshakes.remove(step));
   }
 
   @Override

@@ -3,14 +3,15 @@ package io.kvorum.raft.peer;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
+import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /// Splits the stream into frames: a length of 4 bytes, big-endian, followed by as many bytes, which
 /// are passed on as a `byte[]`. If a length is too large, one [BadFrame] is passed on, and nothing
 /// after it.
 ///
-/// Incoming bytes are copied directly into their frame. Netty's own decoders collect them in a
-/// buffer first, and would copy a large frame again each time that buffer grows.
+/// Incoming bytes are copied directly into their frame. The frame grows with the bytes that have
+/// arrived, so merely announcing a length claims no memory.
 ///
 /// Owned by the connection's event loop.
 final class FrameDecoder extends ChannelInboundHandlerAdapter {
@@ -21,6 +22,12 @@ final class FrameDecoder extends ChannelInboundHandlerAdapter {
 
   /// The first two bytes of an alert, with which a port with TLS answers to plain text.
   private static final int TLS_ALERT = 0x1503;
+
+  /// A frame has room for at most this many times the bytes that have arrived. A large factor keeps
+  /// the copying low.
+  private static final int GROWTH = 8;
+
+  private static final byte[] EMPTY = new byte[0];
 
   private int maxBytes = HANDSHAKE_BYTES;
   private long length; // of the next frame, as far as it has arrived
@@ -68,16 +75,21 @@ final class FrameDecoder extends ChannelInboundHandlerAdapter {
                       .formatted(length, maxBytes)));
       return;
     }
-    frame = new byte[(int) length];
+    frame = EMPTY;
     filled = 0;
     fill(context, in, frame); // an empty frame is complete at once
   }
 
-  private void fill(ChannelHandlerContext context, ByteBuf in, byte[] target) {
-    int bytes = Math.min(target.length - filled, in.readableBytes());
+  private void fill(ChannelHandlerContext context, ByteBuf in, byte[] current) {
+    int bytes = (int) Math.min(length - filled, in.readableBytes());
+    byte[] target = current;
+    if (filled + bytes > target.length) {
+      target = Arrays.copyOf(target, (int) Math.min(length, (long) GROWTH * (filled + bytes)));
+      frame = target;
+    }
     in.readBytes(target, filled, bytes);
     filled += bytes;
-    if (filled == target.length) {
+    if (filled == length) {
       frame = null;
       length = 0;
       lengthBytes = 0;

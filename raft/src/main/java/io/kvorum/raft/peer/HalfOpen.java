@@ -1,48 +1,45 @@
 package io.kvorum.raft.peer;
 
+import com.google.protobuf.ByteString;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.util.concurrent.ScheduledFuture;
+import java.net.InetSocketAddress;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
-/// An incoming connection whose handshake was not accepted yet. There may be only few of them, and
-/// each has limited time, which includes the encryption's own handshake. Owned by the connection's
-/// event loop.
+/// An incoming connection whose handshake was not accepted yet. Their number is limited ([Places]),
+/// and each has limited time, which includes the encryption's own handshake. Owned by the
+/// connection's event loop.
 final class HalfOpen extends ChannelInboundHandlerAdapter {
-  private static final Logger LOG = LoggerFactory.getLogger(HalfOpen.class);
-
   private final Places places;
-  private final PeerLimits limits;
+  private final PeerSockets sockets;
   private final PeerListener listener;
   private final Channel channel;
   private @Nullable ScheduledFuture<?> deadline;
-  private boolean holdsPlace;
   private boolean isRefused;
 
-  HalfOpen(Places places, PeerLimits limits, PeerListener listener, Channel channel) {
+  HalfOpen(Places places, PeerSockets sockets, PeerListener listener, Channel channel) {
     this.places = places;
-    this.limits = limits;
+    this.sockets = sockets;
     this.listener = listener;
     this.channel = channel;
   }
 
   @Override
   public void channelActive(ChannelHandlerContext context) {
-    if (!places.take()) {
-      refuse("too many connections without a handshake");
-      return;
-    }
-    holdsPlace = true;
+    places.take(this);
     deadline =
         context
             .executor()
             .schedule(
                 () -> refuse("the handshake did not come in time"),
-                limits.handshake().toMillis(),
+                sockets.limits().handshake().toMillis(),
                 TimeUnit.MILLISECONDS);
     context.fireChannelActive();
   }
@@ -55,10 +52,7 @@ final class HalfOpen extends ChannelInboundHandlerAdapter {
 
   /// The connection is no longer half-open: its handshake was accepted, or it has ended.
   void leave() {
-    if (holdsPlace) {
-      holdsPlace = false;
-      places.giveBack();
-    }
+    places.giveBack(this);
     if (deadline != null) {
       deadline.cancel(false);
     }
@@ -67,7 +61,7 @@ final class HalfOpen extends ChannelInboundHandlerAdapter {
   /// Closes the connection after what was written to it, and logs the reason once.
   void refuse(String reason) {
     if (!isRefused) {
-      logRefusal(channel, reason);
+      sockets.rejections().log(channel, reason);
       refuseSilently(reason);
     }
   }
@@ -79,36 +73,54 @@ final class HalfOpen extends ChannelInboundHandlerAdapter {
     var _ = channel.close();
   }
 
-  /// Logs why a connection is closed that a peer, or somebody else, has opened.
-  static void logRefusal(Channel channel, String reason) {
-    LOG.atWarn()
-        .addKeyValue("address", channel.remoteAddress())
-        .addKeyValue("reason", reason)
-        .log("refused peer connection");
-  }
-
   boolean isRefused() {
     return isRefused;
   }
 
-  /// How many more half-open connections are allowed. Owned by the event loop.
+  /// The half-open connections of a port. When there are too many, the oldest connection of the
+  /// source that has the most is closed. Idle sockets therefore cannot lock out a peer, whose
+  /// handshake takes milliseconds. Owned by the event loop.
   static final class Places {
-    private int free;
+    /// One host can use any address in its IPv6 subnet, so the /64 prefix is the source.
+    private static final int IPV6_PREFIX_BYTES = 8;
 
-    Places(int count) {
-      this.free = count;
+    private final int limit;
+    private final Map<HalfOpen, ByteString> sources = new LinkedHashMap<>(); // oldest first
+
+    Places(int limit) {
+      this.limit = limit;
     }
 
-    private boolean take() {
-      if (free == 0) {
-        return false;
+    private void take(HalfOpen newcomer) {
+      sources.put(newcomer, sourceOf(newcomer.channel));
+      if (sources.size() > limit) {
+        HalfOpen evicted = oldestOfLargestSource();
+        evicted.leave();
+        evicted.refuse("too many connections without a handshake");
       }
-      free--;
-      return true;
     }
 
-    private void giveBack() {
-      free++;
+    private HalfOpen oldestOfLargestSource() {
+      Map<ByteString, Integer> counts = new HashMap<>();
+      sources.values().forEach(source -> counts.merge(source, 1, Integer::sum));
+      Integer most = Collections.max(counts.values());
+      return sources.entrySet().stream()
+          .filter(open -> most.equals(counts.get(open.getValue())))
+          .findFirst()
+          .orElseThrow()
+          .getKey();
+    }
+
+    private static ByteString sourceOf(Channel channel) {
+      if (channel.remoteAddress() instanceof InetSocketAddress remote) {
+        byte[] address = remote.getAddress().getAddress();
+        return ByteString.copyFrom(address, 0, Math.min(address.length, IPV6_PREFIX_BYTES));
+      }
+      return ByteString.EMPTY; // a Unix domain socket
+    }
+
+    private void giveBack(HalfOpen connection) {
+      sources.remove(connection);
     }
   }
 }

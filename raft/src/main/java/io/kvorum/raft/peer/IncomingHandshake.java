@@ -6,8 +6,8 @@ import io.kvorum.raft.peer.Handshakes.Greeting;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
-import java.io.IOException;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /// The handshake of a connection that a peer has opened. It has the handshake checked and answers
@@ -49,18 +49,18 @@ final class IncomingHandshake extends ChannelInboundHandlerAdapter {
       answer(greeting, Verdict.WRONG_CERTIFICATE);
       return;
     }
+    CompletableFuture<Verdict> judging = server.judge(greeting.version(), greeting.sender());
+    var _ = channel.closeFuture().addListener(_ -> judging.cancel(false));
     var _ =
-        server
-            .judge(greeting.version(), greeting.sender())
-            .whenComplete(
-                (verdict, failure) ->
-                    server.links().sockets().onLoop(() -> judged(greeting, verdict, failure)));
+        judging.whenComplete(
+            (verdict, failure) ->
+                server.links().sockets().onLoop(() -> judged(greeting, verdict, failure)));
   }
 
   private void judged(Greeting greeting, @Nullable Verdict verdict, @Nullable Throwable failure) {
     if (verdict != null) {
       answer(greeting, verdict);
-    } else if (failure != null) {
+    } else if (failure != null && channel.isActive()) {
       refuse(String.valueOf(failure.getMessage()));
     }
   }
@@ -130,8 +130,8 @@ final class IncomingHandshake extends ChannelInboundHandlerAdapter {
   public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
     Throwable reason = PeerSockets.reasonOf(cause);
     state = State.ENDED;
-    if (reason instanceof IOException) {
-      var _ = channel.close(); // a failure of the network, not a bug
+    if (PeerSockets.isRecoverable(reason)) {
+      var _ = channel.close();
     } else {
       halfOpen.refuse("an unexpected failure: " + reason);
       server.links().listener().failed(reason);

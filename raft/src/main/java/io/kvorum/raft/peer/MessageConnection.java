@@ -316,8 +316,8 @@ final class MessageConnection extends ChannelInboundHandlerAdapter {
   @Override
   public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
     Throwable reason = PeerSockets.reasonOf(cause);
-    if (reason instanceof IOException) {
-      end(String.valueOf(reason.getMessage())); // a failure of the network, not a bug
+    if (PeerSockets.isRecoverable(reason)) {
+      end(String.valueOf(reason.getMessage()));
     } else {
       refuse("an unexpected failure: " + reason);
       links.listener().failed(reason);
@@ -326,7 +326,7 @@ final class MessageConnection extends ChannelInboundHandlerAdapter {
 
   /// Closes the connection because of what the peer has sent.
   private void refuse(String reason) {
-    HalfOpen.logRefusal(channel, reason);
+    links.sockets().rejections().log(channel, reason);
     links.listener().refusedConnection(reason);
     end(reason);
   }

@@ -13,8 +13,8 @@ import java.time.Duration;
 ///   dropped. The last message may exceed the limit, so that every message fits an empty queue
 /// @param inFlightBytes encoded bytes that were written to one connection and not yet taken by the
 ///   kernel; a heartbeat has to wait for no more than these
-/// @param halfOpen incoming connections whose handshake was not accepted yet; further ones are
-///   closed
+/// @param halfOpen incoming connections whose handshake was not accepted yet; beyond it, the oldest
+///   one of the address that has the most is closed
 /// @param handshake longest time to send or answer a handshake, and to answer an invitation for a
 ///   snapshot
 /// @param firstRetry wait after the first failed attempt to connect; doubles up to `lastRetry`

@@ -130,6 +130,8 @@ final class PeerLink {
       if (queue.messages() == 0) {
         isReportedUnreachable.set(false);
       }
+    } catch (OutOfMemoryError e) {
+      open.end("no memory for a buffer: " + e.getMessage());
     } catch (RuntimeException e) {
       open.end("a message could not be encoded");
       links.listener().failed(e);

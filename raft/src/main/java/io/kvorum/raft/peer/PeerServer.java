@@ -142,7 +142,7 @@ public final class PeerServer implements AutoCloseable {
 
   private void greet(Channel channel) {
     channels.add(channel);
-    HalfOpen halfOpen = new HalfOpen(places, links.sockets().limits(), links.listener(), channel);
+    HalfOpen halfOpen = new HalfOpen(places, links.sockets(), links.listener(), channel);
     channel.pipeline().addLast(halfOpen, new FramesOrHttp(this, halfOpen));
   }
 
@@ -175,6 +175,9 @@ public final class PeerServer implements AutoCloseable {
   }
 
   private void judgeNow(int version, PeerIdentity peer, CompletableFuture<Verdict> result) {
+    if (result.isCancelled()) {
+      return; // the connection has closed while it waited
+    }
     try {
       Verdict verdict = rule.judge(version, peer, member.known().find(peer.member()));
       if (verdict == Verdict.ACCEPTED && !member.known().hasRoomFor(peer.member())) {
@@ -248,7 +251,7 @@ public final class PeerServer implements AutoCloseable {
             () -> {
               try (SnapshotConnection connection = source.open(peer)) {
                 inbox.get().serve(peer, connection);
-              } catch (IOException e) {
+              } catch (IOException | OutOfMemoryError e) {
                 LOG.atWarn()
                     .addKeyValue("peer", peer)
                     .addKeyValue("reason", e)

@@ -51,6 +51,7 @@ final class PeerSockets {
   private final EventLoop loop;
   private final PeerLimits limits;
   private final PeerEncryption encryption;
+  private final RejectionLog rejections = new RejectionLog();
 
   PeerSockets(EventLoop loop, PeerLimits limits, PeerEncryption encryption) {
     this.loop = loop;
@@ -68,6 +69,11 @@ final class PeerSockets {
 
   PeerEncryption encryption() {
     return encryption;
+  }
+
+  /// For the event loop only.
+  RejectionLog rejections() {
+    return rejections;
   }
 
   /// Runs a task on the event loop, unless the loop has ended.
@@ -180,6 +186,12 @@ final class PeerSockets {
   /// Whether nobody on the way can read what this channel carries.
   static boolean isEncrypted(Channel channel) {
     return channel.attr(TRAFFIC).get() == Traffic.ENCRYPTED;
+  }
+
+  /// Whether a failure costs only the connection: the network has failed, or a buffer could not be
+  /// allocated. Anything else is a bug, and stops the member.
+  static boolean isRecoverable(Throwable reason) {
+    return reason instanceof IOException || reason instanceof OutOfMemoryError;
   }
 
   /// The failure of the network behind an exception of a channel, or the exception itself.

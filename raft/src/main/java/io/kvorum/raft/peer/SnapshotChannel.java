@@ -60,7 +60,12 @@ final class SnapshotChannel extends ChannelInboundHandlerAdapter implements Snap
 
   @Override
   public void send(SnapshotMessage message) throws IOException {
-    ByteBuf frame = SnapshotCodec.encode(message, channel.alloc());
+    ByteBuf frame;
+    try {
+      frame = SnapshotCodec.encode(message, channel.alloc());
+    } catch (OutOfMemoryError e) {
+      throw new IOException("no memory for a buffer", e);
+    }
     int bytes = frame.readableBytes(); // write() takes the frame over
     write(frame);
     listener.sent(peer, bytes);

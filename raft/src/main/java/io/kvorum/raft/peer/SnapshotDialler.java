@@ -142,6 +142,9 @@ final class SnapshotDialler implements SnapshotNetwork {
     } catch (IOException | RuntimeException e) {
       opened.close();
       throw e;
+    } catch (OutOfMemoryError e) {
+      opened.close();
+      throw new IOException("no memory for a buffer", e);
     }
   }
 }

@@ -20,6 +20,9 @@ import io.kvorum.raft.log.FaultyFiles;
 import io.kvorum.raft.log.FaultyFiles.Operation;
 import java.io.IOException;
 import java.io.InterruptedIOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.net.SocketTimeoutException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -29,6 +32,8 @@ import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /// What a stranger may do to the peer port. Each attempt is refused with one log line, and a peer
@@ -245,22 +250,51 @@ class PeerRefusalTest {
   }
 
   @Test
-  void halfOpenConnections_tooMany_areRefusedUntilOneEnds() throws Exception {
+  void idleSocketsFillThePort_peerConnects_theOldestSocketIsClosed() throws Exception {
     PeerServer small =
-        fixture.server(directory.resolve("other"), 0, limits(2, Duration.ofSeconds(15)));
-    RawPeer peer = fixture.raw(small).greet(SECOND_IDENTITY);
-    assertThat(peer.reply().getVerdict()).isEqualTo(Verdict.ACCEPTED);
-    RawPeer first = fixture.raw(small);
+        fixture.server(directory.resolve("other"), 0, limits(2, Duration.ofSeconds(60)));
+    RawPeer oldest = fixture.raw(small);
     fixture.raw(small);
 
-    assertRefused(fixture.raw(small), "too many connections without a handshake");
+    RawPeer peer = fixture.raw(small).greet(SECOND_IDENTITY);
 
-    first.write("GET /version HTTP/1.1\r\n\r\n");
-    assertThat(first.rest()).startsWith("HTTP/1.1 200");
-    RawPeer next = fixture.raw(small).write("GET /version HTTP/1.1\r\n\r\n");
-    assertThat(next.rest()).startsWith("HTTP/1.1 200");
+    assertThat(peer.reply().getVerdict()).isEqualTo(Verdict.ACCEPTED);
+    assertRefused(oldest, "too many connections without a handshake");
+    for (int i = 0; i < 3; i++) {
+      fixture.raw(small);
+    }
+    fixture.atServer.await("refused: too many connections without a handshake");
     peer.frame(WireCodec.encode(numbered(SECOND, 17)).toByteArray());
     assertThat(numberOf(fixture.nextDelivered())).isEqualTo(17);
+  }
+
+  @Test
+  @EnabledOnOs(OS.LINUX) // needs a second loopback address
+  void anotherAddressFloodsThePort_slowPeer_keepsItsConnection() throws Exception {
+    PeerServer small =
+        fixture.server(directory.resolve("other"), 0, limits(2, Duration.ofSeconds(60)));
+    RawPeer slow = fixture.raw(small);
+    InetSocketAddress port = addressOf(small);
+    InetAddress other = InetAddress.getByAddress(new byte[] {127, 0, 0, 2});
+
+    try (Socket first = new Socket(port.getAddress(), port.getPort(), other, 0);
+        Socket _ = new Socket(port.getAddress(), port.getPort(), other, 0)) {
+      first.setSoTimeout(15_000);
+      assertThat(first.getInputStream().read()).isEqualTo(-1);
+
+      assertThat(slow.greet(SECOND_IDENTITY).reply().getVerdict()).isEqualTo(Verdict.ACCEPTED);
+    }
+  }
+
+  @Test
+  void floodOfGarbage_rejected_logsALimitedNumberOfLines() throws Exception {
+    for (int i = 0; i < RejectionLog.LINES_PER_MINUTE + 20; i++) {
+      try (RawPeer raw = fixture.raw(server)) {
+        raw.write("noise").rest();
+      }
+    }
+
+    assertThat(lines.containing("refused peer connection")).hasSize(RejectionLog.LINES_PER_MINUTE);
   }
 
   @Test

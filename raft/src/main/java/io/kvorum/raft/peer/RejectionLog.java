@@ -1,0 +1,37 @@
+package io.kvorum.raft.peer;
+
+import io.netty.channel.Channel;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// Logs why peer connections are rejected, at a rate that cannot fill a disk or stall the event
+/// loop. Lines beyond the limit are only counted. Owned by the event loop.
+final class RejectionLog {
+  static final int LINES_PER_MINUTE = 100;
+
+  private static final Logger LOG = LoggerFactory.getLogger(RejectionLog.class);
+
+  private long rejections; // in the current minute
+
+  void log(Channel channel, String reason) {
+    if (rejections == 0) {
+      var _ = channel.eventLoop().schedule(this::endMinute, 1, TimeUnit.MINUTES);
+    }
+    if (++rejections <= LINES_PER_MINUTE) {
+      LOG.atWarn()
+          .addKeyValue("address", channel.remoteAddress())
+          .addKeyValue("reason", reason)
+          .log("refused peer connection");
+    }
+  }
+
+  private void endMinute() {
+    if (rejections > LINES_PER_MINUTE) {
+      LOG.atWarn()
+          .addKeyValue("count", rejections - LINES_PER_MINUTE)
+          .log("refused further peer connections in the last minute");
+    }
+    rejections = 0;
+  }
+}
