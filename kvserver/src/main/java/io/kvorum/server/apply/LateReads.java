@@ -1,5 +1,6 @@
 package io.kvorum.server.apply;
 
+import com.google.protobuf.ByteString;
 import io.kvorum.mvcc.KeyRange;
 import io.kvorum.mvcc.KeyValue;
 import io.kvorum.mvcc.RangeQuery;
@@ -11,13 +12,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/// Performs the reads of one command. It looks up single keys immediately and postpones larger
+/// Performs the reads of one command. It looks up small values immediately and postpones larger
 /// reads until the command is applied ([LateRead]). So the thread `apply` is not delayed, and a
 /// large answer takes no memory here. If no request waits for the answer, nothing is read.
 ///
 /// Owned by the thread `apply`.
 final class LateReads {
-  /// Once a command has read values of this size, its further reads are postponed.
+  /// The most key and value bytes that the result of a command holds. The first read that does not
+  /// fit is postponed, and so are all later ones.
   static final long MAX_BYTES_AT_ONCE = 64 << 10;
 
   private final WriteTxn txn;
@@ -36,10 +38,11 @@ final class LateReads {
     if (audience == Execution.Audience.NOBODY) {
       return Optional.empty();
     }
-    if (query.range().isSingleKey() && bytesAtOnce < MAX_BYTES_AT_ONCE) {
+    if (query.range().isSingleKey() && bytesAtOnce <= MAX_BYTES_AT_ONCE) {
       RangeResult found = txn.range(query, revision);
-      found.kvs().forEach(this::count);
-      return Optional.of(found);
+      if (found.kvs().stream().allMatch(this::fits)) {
+        return Optional.of(revision > 0 ? copyOf(found) : found);
+      }
     }
     late.add(new LateRead(operation, query, txn.rangeEnd(revision)));
     return Optional.empty();
@@ -53,8 +56,7 @@ final class LateReads {
     if (audience == Execution.Audience.NOBODY || replaced.isEmpty()) {
       return Optional.empty();
     }
-    if (bytesAtOnce < MAX_BYTES_AT_ONCE) {
-      count(replaced.get());
+    if (fits(replaced.get())) {
       return replaced;
     }
     KeyRange key = KeyRange.single(replaced.get().key());
@@ -62,8 +64,27 @@ final class LateReads {
     return Optional.empty();
   }
 
-  private void count(KeyValue pair) {
-    bytesAtOnce += pair.value().size();
+  /// Counts a key-value, and returns whether the result may hold it.
+  private boolean fits(KeyValue kv) {
+    bytesAtOnce += (long) kv.key().size() + kv.value().size();
+    return bytesAtOnce <= MAX_BYTES_AT_ONCE;
+  }
+
+  /// A historical value shares its array with the neighboring version, which may be far larger.
+  private static RangeResult copyOf(RangeResult found) {
+    List<KeyValue> copies =
+        found.kvs().stream()
+            .map(
+                kv ->
+                    new KeyValue(
+                        kv.key(),
+                        ByteString.copyFrom(kv.value().asReadOnlyByteBuffer()),
+                        kv.createRevision(),
+                        kv.modRevision(),
+                        kv.version(),
+                        kv.lease()))
+            .toList();
+    return new RangeResult(copies, found.more(), found.count());
   }
 
   /// The current operation has ended. Further reads belong to the next one.
