@@ -23,6 +23,7 @@ import org.jspecify.annotations.Nullable;
 /// thread `apply`. A store has at most one open batch, and a batch has at most one open [WriteTxn].
 public final class ApplyBatch {
   private static final long FIRST_ENTRY = 2;
+  private static final int CHUNK_KEYS = 256;
 
   private final MvccStore store;
   private final ApplierView view;
@@ -78,10 +79,16 @@ public final class ApplyBatch {
     ranges.forEach(view.rows::removedAll);
   }
 
-  /// Runs other work of this thread between two changes. No cursor is open, and the work must not
-  /// change anything.
-  void pause() {
+  /// Lets this thread do urgent other work, which must not write to the store. A command calls this
+  /// between its steps, while no database cursor is open.
+  public void pause() {
     pause.run();
+  }
+
+  /// Whether a command is running and has changed a key, so that it is certain to create a
+  /// revision.
+  public boolean isCreatingRevision() {
+    return open != null && open.hasChanges();
   }
 
   /// Whether so much has changed that no further command should be added to this batch. A command
@@ -153,11 +160,41 @@ public final class ApplyBatch {
     return LeaseTable.hasAttached(view.rows, leaseId, keys);
   }
 
-  /// Whether `condition` holds for every key that is attached to a lease.
+  /// Whether `condition` holds for every key that is attached to a lease. Pauses between chunks.
   public boolean allAttached(long leaseId, Predicate<ByteString> condition) {
     checkBetweenTxns();
-    return LeaseTable.allAttached(
-        view.rows, leaseId, key -> condition.test(UnsafeByteOperations.unsafeWrap(key)));
+    byte[] after = null;
+    do {
+      pause();
+      KeyChunk chunk = new KeyChunk(condition);
+      var _ = LeaseTable.allAttached(view.rows, leaseId, after, chunk);
+      if (chunk.hasFailed) {
+        return false;
+      }
+      after = chunk.resumeAfter;
+    } while (after != null);
+    return true;
+  }
+
+  /// Tests keys until one fails or the chunk is full. It keeps none of them, as keys may be large.
+  private static final class KeyChunk implements Predicate<byte[]> {
+    private final Predicate<ByteString> condition;
+    private int keys;
+    private boolean hasFailed;
+    private byte @Nullable [] resumeAfter;
+
+    KeyChunk(Predicate<ByteString> condition) {
+      this.condition = condition;
+    }
+
+    @Override
+    public boolean test(byte[] key) {
+      hasFailed = !condition.test(UnsafeByteOperations.unsafeWrap(key));
+      if (++keys == CHUNK_KEYS) {
+        resumeAfter = key;
+      }
+      return !hasFailed && resumeAfter == null;
+    }
   }
 
   /// Whether `range` may contain at least `keys` live keys. This is an estimate without a scan; the

@@ -166,6 +166,11 @@ public final class MvccStore implements AutoCloseable {
     return published.state().liveKeys();
   }
 
+  /// The number of leases in the published state.
+  public long leaseCount() {
+    return published.state().leases();
+  }
+
   /// The number of open read transactions.
   public long openReads() {
     return openReads.sum();
@@ -221,8 +226,8 @@ public final class MvccStore implements AutoCloseable {
 
   /// Like [#newBatch()], for commands that may change many keys.
   ///
-  /// @param pause called after every few hundred changes of a command, for work that must not wait
-  ///   until the command ends; it sees the published state and must not write
+  /// @param pause called between the steps of a command, for work that must not wait until the
+  ///   command ends; it sees the published state and must not write
   public ApplyBatch newBatch(Runnable pause) {
     checkApplyThread();
     Invariant.check(openBatch == null, "a batch is still open");

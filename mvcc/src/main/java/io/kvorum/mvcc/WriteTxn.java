@@ -7,6 +7,7 @@ import io.kvorum.mvcc.rocks.StoredRecord;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /// The changes of one command. All of them get the same main revision, and keep the order in which
@@ -38,6 +39,19 @@ public final class WriteTxn {
     Revision end = rangeEnd(atRevision);
     KeySpace space = atRevision <= 0 ? batch.headKeys() : batch.pastKeys(end, nextRevision());
     return batch.read(() -> RangeReader.read(space, query));
+  }
+
+  /// Reads the newest keys of a range in chunks, including this command's own changes.
+  public RangeCursor cursor(RangeQuery query) {
+    return new RangeCursor(
+        query,
+        new RangeCursor.Source() {
+          @Override
+          public <T> T reading(Caching caching, Function<KeySpace, T> body) {
+            checkOpen();
+            return batch.read(() -> body.apply(batch.headKeys()));
+          }
+        });
   }
 
   /// The first change that [#range] at this revision does not see now. After the batch is

@@ -14,6 +14,7 @@ import io.kvorum.server.apply.Execution.Audience;
 import io.kvorum.server.auth.SimpleTokens;
 import io.kvorum.server.command.ApplyResult;
 import io.kvorum.server.command.CommandCodec;
+import io.kvorum.server.command.CommandTraits;
 import io.kvorum.server.command.ProposalId;
 import io.kvorum.server.propose.LoopTasks;
 import io.kvorum.server.propose.Proposals;
@@ -22,6 +23,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /// Applies committed entries to the store in batches. After each batch it publishes the results in
 /// the order on which readers rely: the store, the events for watchers, the [ClusterState], the
@@ -29,6 +31,9 @@ import java.util.function.LongSupplier;
 ///
 /// Owned by the thread `apply`.
 final class AppliedBatches {
+  /// A batch ends after this time, so that its responses do not wait for further slow commands.
+  private static final long MAX_BATCH_NANOS = 10_000_000;
+
   private final MvccStore store;
   private final Proposals proposals;
   private final ApplyListener listener;
@@ -39,7 +44,7 @@ final class AppliedBatches {
   private StateMachine machine;
   private volatile ClusterState published;
   private EntryId applied;
-  private boolean inLargeCommand;
+  private @Nullable ApplyBatch open; // null outside of apply()
 
   /// Continues after the last entry that the store has applied.
   ///
@@ -93,28 +98,36 @@ final class AppliedBatches {
   /// Applies entries. It skips those that the store has already applied, which the log delivers
   /// again after a restart.
   ///
-  /// @param meanwhile called between the parts of a large command. At these points everything
-  ///   before the command is published, and nothing of the command itself is visible
+  /// @param meanwhile called before each command and between its steps. Earlier commands of the
+  ///   batch may be unpublished at these points, but never one that has ended a lease: no client
+  ///   may learn that a lease is gone while its keys are still visible
   void apply(List<Entry> entries, LongSupplier clock, Runnable meanwhile) {
     long compactedBefore = store.compactedRevision();
-    Runnable pause = () -> pause(meanwhile);
-    ApplyBatch batch = store.newBatch(pause);
+    ApplyBatch batch = store.newBatch(meanwhile);
+    long batchEndNanos = clock.getAsLong() + MAX_BATCH_NANOS;
+    boolean hasEndedLeases = false;
     List<Answered> answered = new ArrayList<>();
     for (Entry entry : entries) {
       if (entry.index() <= applied.index()) {
         continue;
       }
       Optional<LogCommand> command = commandOf(entry);
-      boolean isLarge = command.isPresent() && LargeCommands.isLarge(command.get(), batch);
-      if ((isLarge || batch.isLarge()) && applied.index() > store.appliedIndex()) {
+      if (applied.index() > appliedIndex.get()
+          && (hasEndedLeases
+              || batch.isLarge()
+              || clock.getAsLong() > batchEndNanos
+              || (command.isPresent() && LargeCommands.isLarge(command.get(), batch)))) {
         publish(commit(batch, clock), answered);
-        batch = store.newBatch(pause);
+        batch = store.newBatch(meanwhile);
+        batchEndNanos = clock.getAsLong() + MAX_BATCH_NANOS;
         answered.clear();
       }
-      inLargeCommand = isLarge;
+      open = batch;
+      batch.pause();
       apply(entry, command, batch, clock, answered);
+      hasEndedLeases = command.isPresent() && endsLeases(command.get());
     }
-    inLargeCommand = false;
+    open = null;
     publish(commit(batch, clock), answered);
     if (store.compactedRevision() > compactedBefore) {
       // A failure reaches the member through MvccStore.onFailure.
@@ -122,17 +135,19 @@ final class AppliedBatches {
     }
   }
 
-  private void pause(Runnable meanwhile) {
-    if (inLargeCommand) {
-      meanwhile.run();
-    }
+  private static boolean endsLeases(LogCommand command) {
+    return CommandTraits.of(command.getCommandCase()).effect() == CommandTraits.Effect.ENDED_LEASES;
   }
 
-  /// Commits a batch without commands, so that the store can write its own data. While a large
-  /// command is being applied this does nothing, because the commit of that command has the same
-  /// effect.
+  /// Whether the running command has changed a key, and everything before it is published.
+  boolean isCreatingNextRevision() {
+    return open != null && open.isCreatingRevision() && applied.index() == appliedIndex.get();
+  }
+
+  /// Commits a batch without commands, so that the store can write its own data. While another
+  /// batch is open this does nothing, because the commit of that batch has the same effect.
   void commitEmpty() {
-    if (inLargeCommand) {
+    if (open != null) {
       return;
     }
     publish(store.newBatch().commit(applied.index(), applied.term()), List.of());

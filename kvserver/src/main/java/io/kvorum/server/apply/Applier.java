@@ -10,6 +10,7 @@ import io.kvorum.server.propose.ApplyBacklog;
 import io.kvorum.server.propose.LoopTasks;
 import io.kvorum.server.propose.Proposals;
 import io.kvorum.server.read.AppliedIndex;
+import io.kvorum.server.read.Foresight;
 import io.kvorum.server.read.LinearizableReads;
 import java.util.ArrayDeque;
 import java.util.List;
@@ -19,13 +20,18 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /// The thread `apply`. In each round it takes everything from its inbox, applies the entries in
-/// batches, runs the tasks, and checks which leases are due. While it applies a large command
-/// ([LargeCommands]), it also runs tasks and checks leases between the parts of the command.
+/// batches, runs the tasks, and checks which leases are due. Whenever applying has taken a whole
+/// time slice, it also runs tasks and checks leases at the next pause: between two commands, or
+/// between two steps of one command (decision 19).
 ///
 /// Other threads pass committed entries, the member's status and lease requests to this class, and
 /// read the published [ClusterState]. Any failure ends the thread and is reported to the
 /// [ApplyListener].
 public final class Applier implements AutoCloseable {
+  /// How long the thread applies entries before it serves keep-alives again. A keep-alive needs up
+  /// to three turns.
+  private static final long SLICE_NANOS = 250_000;
+
   private final MvccStore store;
   private final ApplyListener listener;
   private final ApplyLimits limits;
@@ -38,7 +44,9 @@ public final class Applier implements AutoCloseable {
   private final LeaseKeeper leases;
   private final Thread thread = Thread.ofPlatform().name("apply").unstarted(this::run);
   private final Queue<ApplyInbox.Task> tasks = new ArrayDeque<>();
-  private Optional<CommittedAhead> ahead = Optional.empty(); // owned by the thread
+  private CommittedAhead ahead; // this and the following fields are owned by the thread
+  private Optional<RevisionForecast> forecast = Optional.empty();
+  private long sliceEndNanos;
   private long nextTickNanos;
 
   /// Continues after the last entry that the store has applied. Nothing is applied before [#start].
@@ -61,6 +69,7 @@ public final class Applier implements AutoCloseable {
     this.tokens = new SimpleTokens(limits.tokenLife(), nanoClock);
     this.batches = new AppliedBatches(store, proposals, listener, meter, tokens);
     this.leases = new LeaseKeeper(batches.leases(), proposals, inbox, limits);
+    this.ahead = new CommittedAhead(batches.leases().all());
     store.onPurgeWaiting(() -> inbox.execute(batches::commitEmpty));
   }
 
@@ -141,7 +150,6 @@ public final class Applier implements AutoCloseable {
           applyAll(work);
         }
         work.snapshot().ifPresent(this::installNow);
-        leases.settled(batches.applied().index(), leaseClock());
         serveLeases();
       }
       leases.close();
@@ -156,13 +164,14 @@ public final class Applier implements AutoCloseable {
   private void applyAll(Work work) {
     List<Entry> entries = work.entries();
     backlog.begun(work.arrivedNanos());
+    sliceEndNanos = leaseClock() + SLICE_NANOS;
     int from = 0;
     long bytes = 0;
     for (int to = 1; to <= entries.size(); to++) {
       bytes += entries.get(to - 1).payloadBytes();
       boolean isFull = to - from >= limits.batchEntries() || bytes >= limits.batchBytes();
       if (isFull || to == entries.size()) {
-        batches.apply(entries.subList(from, to), this::leaseClock, () -> goOnWithin(entries));
+        batches.apply(entries.subList(from, to), this::leaseClock, () -> pause(entries));
         listener.applied(batches.applied().index());
         backlog.applied(bytes);
         from = to;
@@ -172,32 +181,51 @@ public final class Applier implements AutoCloseable {
     backlog.idle();
   }
 
-  /// Serves reads and leases between the parts of a large command (decision 19).
+  /// Serves the requests that need not wait for the unpublished entries, if the time slice is over.
   ///
-  /// @param taken the entries of this round, which include the large command
-  private void goOnWithin(List<Entry> taken) {
-    long applied = batches.applied().index();
-    if (ahead.filter(known -> known.beginsAt(applied + 1)).isEmpty()) {
-      Entry large = taken.get(Math.toIntExact(applied + 1 - taken.getFirst().index()));
-      ahead =
-          Optional.of(
-              new CommittedAhead(
-                  large, store.head(), batches.mayRefusePuts(), batches.leases().all()));
+  /// @param taken the entries of this round
+  private void pause(List<Entry> taken) {
+    long pausedNanos = leaseClock();
+    if (pausedNanos < sliceEndNanos) {
+      return;
     }
-    CommittedAhead known = ahead.orElseThrow();
-    known.look(taken);
-    known.look(inbox.entriesAfter(known.index()));
+    ahead.advanceTo(appliedIndex().get());
+    ahead.look(taken);
+    ahead.look(inbox.entriesAfter(ahead.index()));
     LoopTasks answers = new LoopTasks();
-    batches.appliedIndex().foresee(known.foresight(), answers);
+    appliedIndex().foresee(foresight(taken), answers);
     answers.dispatch();
-    leases.servesWithin(known);
+    leases.servesWithin(ahead);
     tasks.addAll(inbox.takeTasks());
     serveLeases();
+    // Applying gets at least half of the time, so a flood of tasks cannot starve it in turn.
+    long resumedNanos = leaseClock();
+    sliceEndNanos = resumedNanos + Math.max(SLICE_NANOS, resumedNanos - pausedNanos);
+  }
+
+  private Foresight foresight(List<Entry> taken) {
+    if (!batches.isCreatingNextRevision()) {
+      return new Foresight(ahead.index(), 0, 0);
+    }
+    long applied = batches.applied().index();
+    if (forecast.filter(known -> known.beginsAt(applied + 1)).isEmpty()) {
+      Entry running = CommittedAhead.after(applied, taken).getFirst();
+      forecast =
+          Optional.of(new RevisionForecast(running, store.head(), batches.mayRefusePuts(), ahead));
+    }
+    RevisionForecast known = forecast.orElseThrow();
+    known.look(taken);
+    if (known.isOpen()) {
+      known.look(inbox.entriesAfter(known.index()));
+    }
+    return known.foresight();
   }
 
   /// Runs the tasks that have arrived, and checks which leases are due.
   private void serveLeases() {
     long nowNanos = leaseClock();
+    ahead.advanceTo(appliedIndex().get());
+    leases.settled(appliedIndex().get(), nowNanos);
     leases.beginIfDue(batches.applied().term(), nowNanos);
     while (!tasks.isEmpty()) {
       tasks.remove().run(nowNanos);
@@ -212,6 +240,8 @@ public final class Applier implements AutoCloseable {
   private void installNow(SnapshotMarker snapshot) {
     batches.install(snapshot);
     leases.takeOver(batches.leases());
+    ahead = new CommittedAhead(batches.leases().all());
+    forecast = Optional.empty();
     listener.applied(batches.applied().index());
   }
 

@@ -46,7 +46,7 @@ final class ApplyInbox implements Executor {
     this.backlog = backlog;
   }
 
-  /// A task for the thread `apply`. It runs between batches.
+  /// A task for the thread `apply`. It may run while a batch is open.
   @FunctionalInterface
   interface Task {
     void run(long nowNanos);

@@ -2,107 +2,63 @@ package io.kvorum.server.apply;
 
 import io.kvorum.lease.LeaseId;
 import io.kvorum.lease.Leases;
-import io.kvorum.proto.command.LogCommand;
-import io.kvorum.proto.etcd.PutRequest;
 import io.kvorum.raft.Entry;
 import io.kvorum.server.command.CommandCodec;
 import io.kvorum.server.command.CommandTraits;
-import io.kvorum.server.read.Foresight;
+import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Set;
-import java.util.TreeSet;
+import java.util.SequencedMap;
 
-/// Predicts the effect of a large command and of the committed entries after it, before they are
-/// applied (decision 19): which leases they end, which earlier revisions stay readable, and what
-/// the newest revision will be.
+/// Tracks which leases the committed but unpublished entries may end, so that all other leases can
+/// be renewed without waiting for these entries (decision 19). Each entry is examined at most once.
 ///
-/// An object exists only while the command is being applied. Owned by the thread `apply`.
+/// Owned by the thread `apply`.
 final class CommittedAhead {
-  private final long first;
-  private final boolean mayRefusePuts;
   private final Leases leases;
-  private final Set<LeaseId> ending = new TreeSet<>();
+
+  /// The index of the last entry that ends each lease, in ascending order.
+  private final SequencedMap<LeaseId, Long> ending = new LinkedHashMap<>();
+
   private long index;
-  private long pastIndex;
-  private long revision;
-  private boolean isPastKnown = true;
 
-  /// Starts with the large command itself. Parts of it are already applied.
-  ///
-  /// @param head the store's revision before the command
-  /// @param mayRefusePuts whether a put may be refused because of an alarm or for want of
-  ///   permission
-  /// @param leases the leases, which do not change until the command is finished
-  CommittedAhead(Entry large, long head, boolean mayRefusePuts, Leases leases) {
-    this.first = large.index();
-    this.mayRefusePuts = mayRefusePuts;
+  CommittedAhead(Leases leases) {
     this.leases = leases;
-    this.revision = head;
-    look(large);
   }
 
-  /// Whether the large command is the entry at `at`.
-  boolean beginsAt(long at) {
-    return first == at;
-  }
-
-  /// The index of the last entry that was examined.
+  /// The index of the last entry that was examined or published.
   long index() {
     return index;
   }
 
+  /// Forgets the entries up to `published`, whose effects readers now see.
+  void advanceTo(long published) {
+    index = Math.max(index, published);
+    while (!ending.isEmpty() && ending.firstEntry().getValue() <= published) {
+      ending.pollFirstEntry();
+    }
+  }
+
   /// Examines further entries, in index order. It skips those that it has already examined.
   void look(List<Entry> entries) {
-    int known = entries.isEmpty() ? 0 : Math.toIntExact(index + 1 - entries.getFirst().index());
-    for (int next = Math.max(0, known); next < entries.size(); next++) {
-      look(entries.get(next));
-    }
-  }
-
-  private void look(Entry entry) {
-    boolean isLarge = entry.index() == first;
-    LogCommand command =
-        entry.payload().isEmpty()
-            ? LogCommand.getDefaultInstance()
-            : CommandCodec.decode(entry.payload());
-    switch (CommandTraits.of(command.getCommandCase()).effect()) {
-      case ONE_KEY -> changes(isCertain(command.getPut()));
-      case RANGES -> changes(isLarge);
-      case ENDED_LEASES -> {
-        List<LeaseId> ended = LargeCommands.endedBy(command);
-        ending.addAll(ended);
-        changes(isLarge && ended.size() == 1);
+    for (Entry entry : after(index, entries)) {
+      if (CommandTraits.of(CommandCodec.kindOf(entry.payload())).effect()
+          == CommandTraits.Effect.ENDED_LEASES) {
+        for (LeaseId lease : LargeCommands.endedBy(CommandCodec.decode(entry.payload()))) {
+          ending.putLast(lease, entry.index());
+        }
       }
-      case LATER_REQUESTS -> isPastKnown = false;
-      case NO_KEYS -> {}
-    }
-    index = entry.index();
-    if (isPastKnown) {
-      pastIndex = index;
+      index = entry.index();
     }
   }
 
-  /// Counts one more revision. If it is not certain that the entry creates exactly one, the
-  /// revisions after it cannot be predicted.
-  private void changes(boolean isCertain) {
-    isPastKnown &= isCertain;
-    revision += isPastKnown ? 1 : 0;
-  }
-
-  private boolean isCertain(PutRequest put) {
-    LeaseId lease = new LeaseId(put.getLease());
-    return !mayRefusePuts
-        && !put.getIgnoreValue()
-        && !put.getIgnoreLease()
-        && (put.getLease() == 0 || staysAlive(lease));
+  /// Returns the part of a list of consecutive entries that comes after `index`.
+  static List<Entry> after(long index, List<Entry> entries) {
+    long known = entries.isEmpty() ? 0 : index + 1 - entries.getFirst().index();
+    return entries.subList(Math.clamp(known, 0, entries.size()), entries.size());
   }
 
   /// Whether the lease exists and none of the examined entries ends it.
   boolean staysAlive(LeaseId lease) {
-    return leases.contains(lease) && !ending.contains(lease);
-  }
-
-  Foresight foresight() {
-    return new Foresight(index, pastIndex, revision);
+    return leases.contains(lease) && !ending.containsKey(lease);
   }
 }

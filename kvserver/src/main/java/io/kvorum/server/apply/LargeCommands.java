@@ -1,16 +1,19 @@
 package io.kvorum.server.apply;
 
+import com.google.protobuf.ByteString;
 import io.kvorum.lease.LeaseId;
 import io.kvorum.mvcc.ApplyBatch;
 import io.kvorum.mvcc.KeyRange;
 import io.kvorum.proto.command.LogCommand;
+import io.kvorum.proto.etcd.Compare;
 import io.kvorum.proto.etcd.DeleteRangeRequest;
+import io.kvorum.proto.etcd.TxnRequest;
 import io.kvorum.server.command.CommandTraits;
 import java.util.List;
 
-/// Predicts which commands may change so many keys that other requests should not wait for them.
-/// Each of these commands gets its own batch (decision 19). A wrong prediction costs time, but
-/// never changes an answer.
+/// Predicts which commands may scan or change many keys. Each of them begins a new batch, so that
+/// neither the responses to earlier commands nor historical reads wait for it (decision 19). A
+/// wrong prediction costs time, but never changes a response.
 ///
 /// Owned by the thread `apply`.
 final class LargeCommands {
@@ -24,20 +27,32 @@ final class LargeCommands {
       case NO_KEYS, ONE_KEY, LATER_REQUESTS -> false;
       case RANGES ->
           command.hasTxn()
-              ? TxnPath.mayRun(
-                  command.getTxn(),
-                  operation ->
-                      operation.hasRequestDeleteRange()
-                          && isLarge(operation.getRequestDeleteRange(), before))
+              ? isLarge(command.getTxn(), before)
               : isLarge(command.getDeleteRange(), before);
       case ENDED_LEASES ->
           endedBy(command).stream().anyMatch(lease -> before.hasAttached(lease.value(), MANY_KEYS));
     };
   }
 
+  private static boolean isLarge(TxnRequest txn, ApplyBatch before) {
+    for (Compare compare : txn.getCompareList()) {
+      if (isLarge(compare.getKey(), compare.getRangeEnd(), before)) {
+        return true;
+      }
+    }
+    return TxnPath.mayRun(
+        txn,
+        operation ->
+            operation.hasRequestDeleteRange()
+                && isLarge(operation.getRequestDeleteRange(), before));
+  }
+
   private static boolean isLarge(DeleteRangeRequest delete, ApplyBatch before) {
-    KeyRange range = KeyRange.of(delete.getKey(), delete.getRangeEnd());
-    return !range.isSingleKey() && before.mayHold(range, MANY_KEYS);
+    return isLarge(delete.getKey(), delete.getRangeEnd(), before);
+  }
+
+  private static boolean isLarge(ByteString key, ByteString rangeEnd, ApplyBatch before) {
+    return !rangeEnd.isEmpty() && before.mayHold(KeyRange.of(key, rangeEnd), MANY_KEYS);
   }
 
   /// Returns the leases that a command with the effect `ENDED_LEASES` names. It ends all of them,

@@ -80,6 +80,13 @@ final class LeaderLeases {
     }
   }
 
+  /// Renews the lease without a response.
+  void extend(LeaseId id, long nowNanos) {
+    if (deadlines.renew(id, nowNanos) instanceof Renewal.ClearFirst(var lease)) {
+      clears.add(new RemainingTtl(lease.id(), lease.generation(), 0));
+    }
+  }
+
   /// A lease was revoked. All keep-alives that wait for it are answered.
   void revoked(LeaseId id) {
     deadlines.revoked(id);

@@ -152,6 +152,7 @@ final class LeaseCommands {
   /// deletes all keys before it removes the first lease. Otherwise a client could be told that a
   /// lease is gone while its keys still exist.
   private static long deleteKeys(LeaseId id, Execution execution) {
+    execution.batch().pause();
     WriteTxn txn = execution.batch().write();
     txn.deleteAttached(id.value());
     return txn.end();

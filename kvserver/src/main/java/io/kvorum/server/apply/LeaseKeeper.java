@@ -64,8 +64,7 @@ final class LeaseKeeper {
         implements LeaderRequest {}
   }
 
-  /// A request whose answer depends on entries up to `index`. They are applied after the current
-  /// large command.
+  /// A request whose answer depends on entries up to `index`, which are not published yet.
   private record Postponed(LeaderRequest request, long index) {}
 
   /// Renews a lease.
@@ -107,6 +106,7 @@ final class LeaseKeeper {
     owner.check();
     stepDown();
     leases = installed;
+    ahead = Optional.empty();
   }
 
   private void stepDown() {
@@ -127,28 +127,36 @@ final class LeaseKeeper {
     }
   }
 
-  /// A large command is being applied. Until [#settled], requests are served between its parts.
+  /// Requests are served ahead of these entries, until [#settled] reports that all are published.
   void servesWithin(CommittedAhead entries) {
     ahead = Optional.of(entries);
   }
 
-  /// The large command, if there was one, is finished, and all entries up to `appliedIndex` are
-  /// applied and published. Requests that have waited for them are served.
+  /// All entries up to `appliedIndex` are published. Requests that have waited for them are served.
+  /// They do not wait for later entries, or a lasting backlog would starve them.
   void settled(long appliedIndex, long nowNanos) {
-    ahead = Optional.empty();
+    ahead = ahead.filter(entries -> entries.index() > appliedIndex);
     while (!waitingForEntries.isEmpty() && waitingForEntries.element().index() <= appliedIndex) {
-      serve(waitingForEntries.remove().request(), nowNanos);
+      serveNow(waitingForEntries.remove().request(), nowNanos);
     }
   }
 
   private void serve(LeaderRequest request, long nowNanos) {
     owner.check();
-    Optional<LeaderLeases> leader = leases.leader();
-    if (ahead.isPresent() && !isCertain(request, ahead.get())) {
-      if (hasRoom(waitingForEntries, request)) {
-        waitingForEntries.add(new Postponed(request, ahead.get().index()));
+    if (ahead.isEmpty() || isCertain(request, ahead.get())) {
+      serveNow(request, nowNanos);
+    } else if (hasRoom(waitingForEntries, request)) {
+      waitingForEntries.add(new Postponed(request, ahead.get().index()));
+      if (request instanceof LeaderRequest.Renew(var lease, _, _)) {
+        // A pending revoke may still be denied, so the lease must not expire in the meantime.
+        leases.leader().ifPresent(leader -> leader.extend(lease, nowNanos));
       }
-    } else if (leader.isPresent()) {
+    }
+  }
+
+  private void serveNow(LeaderRequest request, long nowNanos) {
+    Optional<LeaderLeases> leader = leases.leader();
+    if (leader.isPresent()) {
       answer(request, leader.get(), nowNanos);
     } else if (isLedByAnother()) {
       request.callback().failed(LeaseFailure.NOT_PRIMARY);
@@ -157,7 +165,7 @@ final class LeaseKeeper {
     }
   }
 
-  /// Whether the answer is the same before and after the entries that wait for the large command.
+  /// Whether the answer is the same before and after the entries that are not published yet.
   private static boolean isCertain(LeaderRequest request, CommittedAhead ahead) {
     return switch (request) {
       case LeaderRequest.Renew(var lease, _, _) -> ahead.staysAlive(lease);

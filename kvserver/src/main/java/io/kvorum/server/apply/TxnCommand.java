@@ -17,6 +17,7 @@ import io.kvorum.server.apply.TxnPath.Step;
 import io.kvorum.server.command.ApiRanges;
 import io.kvorum.server.command.ApplyResult;
 import io.kvorum.server.command.Rejection;
+import io.kvorum.server.command.TxnCompares;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Optional;
@@ -37,14 +38,15 @@ final class TxnCommand {
     ApplyBatch batch = execution.batch();
     long headBefore = batch.head();
     WriteTxn txn = batch.write();
-    TxnPath path = TxnPath.choose(request, new TxnGuards(txn));
+    TxnPath path =
+        TxnPath.choose(request, new TxnCompares(request, txn::get, txn::cursor, batch::pause));
     Optional<Rejection> refused = check(path, batch, txn);
     if (refused.isPresent()) {
       var _ = txn.end();
       return new ApplyResult.Rejected(refused.get());
     }
     LateReads late = new LateReads(txn, execution.audience());
-    TxnResponse response = new Run(txn, headBefore, late).along(path);
+    TxnResponse response = new Run(txn, headBefore, late).along(path, batch::pause);
     return new ApplyResult.Applied(response, txn.end(), late.all());
   }
 
@@ -52,6 +54,7 @@ final class TxnCommand {
   /// Operations of other branches are not checked.
   private Optional<Rejection> check(TxnPath path, ApplyBatch batch, WriteTxn before) {
     for (RequestOp operation : path.operations()) {
+      batch.pause();
       Optional<Rejection> refused =
           switch (operation.getRequestCase()) {
             case REQUEST_PUT -> keys.check(operation.getRequestPut(), before);
@@ -94,9 +97,10 @@ final class TxnCommand {
       this.late = late;
     }
 
-    TxnResponse along(TxnPath path) {
+    TxnResponse along(TxnPath path, Runnable pause) {
       open.push(TxnResponse.newBuilder().setSucceeded(path.succeeded()));
       for (Step step : path.steps()) {
+        pause.run();
         switch (step) {
           case Step.Operate(var operation) -> open.element().addResponses(run(operation));
           case Step.Enter(var succeeded) ->

@@ -2,6 +2,7 @@ package io.kvorum.server.apply;
 
 import io.kvorum.proto.etcd.RequestOp;
 import io.kvorum.proto.etcd.TxnRequest;
+import io.kvorum.server.command.TxnCompares;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -43,7 +44,7 @@ record TxnPath(boolean succeeded, List<Step> steps) {
 
   /// Chooses the branches. Clients decide how deep transactions are nested, so this method uses its
   /// own stack instead of recursion.
-  static TxnPath choose(TxnRequest txn, TxnGuards guards) {
+  static TxnPath choose(TxnRequest txn, TxnCompares guards) {
     boolean succeeded = guards.hold(txn.getCompareList());
     List<Step> steps = new ArrayList<>();
     Deque<Iterator<RequestOp>> open = new ArrayDeque<>();

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.WireFormat;
 import io.kvorum.invariant.Invariant;
 import io.kvorum.invariant.InvariantViolation;
 import io.kvorum.proto.command.CheckedUser;
@@ -66,6 +67,24 @@ public final class CommandCodec {
     }
     Invariant.check(command.getVersion() == VERSION, "log command of no known format");
     return command;
+  }
+
+  /// Returns the kind of an encoded command without decoding it, in time that does not depend on
+  /// its size.
+  public static CommandCase kindOf(ByteString payload) {
+    CodedInputStream input = payload.newCodedInput();
+    try {
+      for (int tag = input.readTag(); tag != 0; tag = input.readTag()) {
+        CommandCase kind = CommandCase.forNumber(WireFormat.getTagFieldNumber(tag));
+        if (kind != null) {
+          return kind;
+        }
+        var _ = input.skipField(tag);
+      }
+      return CommandCase.COMMAND_NOT_SET;
+    } catch (IOException e) {
+      throw new InvariantViolation("log command of " + payload.size() + " bytes is damaged", e);
+    }
   }
 
   private static LogCommand parse(ByteString payload) {

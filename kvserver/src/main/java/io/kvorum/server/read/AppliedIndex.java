@@ -9,7 +9,7 @@ import java.util.PriorityQueue;
 /// The last log index whose effects readers of this member see, and the reads that wait until it
 /// reaches theirs.
 ///
-/// While one large command is being applied, some reads need not wait for it: see [Foresight].
+/// Some reads need not wait for a slow command or a backlog: see [Foresight].
 ///
 /// The thread `apply` advances the index after a batch has become visible; any thread may read it.
 /// The lock guards the queue only, and no callback runs while it is held.
@@ -43,9 +43,12 @@ public final class AppliedIndex {
     }
   }
 
-  /// Publishes what is known about the entries behind a large command that is being applied. Adds
-  /// the callbacks of the reads that need no more than this to `tasks`.
+  /// Publishes what is known about the committed entries that are not applied yet. Adds the
+  /// callbacks of the reads that need no more than this to `tasks`.
   public void foresee(Foresight newest, LoopTasks tasks) {
+    if (newest.equals(foresight)) {
+      return;
+    }
     synchronized (lock) {
       foresight = newest;
       queue.removeIf(waiting -> waiting.read().succeedAhead(waiting.index(), newest, tasks));

@@ -1,7 +1,7 @@
 package io.kvorum.server.read;
 
-/// What this member knows about committed entries before it has applied them: the large command
-/// that it is applying, and the entries behind it that have arrived (decision 19).
+/// What this member knows about committed entries before it has applied them: the command that it
+/// is applying, and the entries behind it that have arrived (decision 19).
 ///
 /// Some reads need no more than this. They are answered at once, as if the entries had been
 /// applied. That is still linearizable, because the entries were committed before the answer.

@@ -6,9 +6,15 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.kvorum.invariant.InvariantViolation;
+import io.kvorum.lease.LeaseId;
+import io.kvorum.mvcc.ApplyBatch;
 import io.kvorum.mvcc.ChangeSet;
+import io.kvorum.mvcc.WriteTxn;
 import io.kvorum.proto.command.LogCommand;
+import io.kvorum.proto.etcd.LeaseGrantRequest;
+import io.kvorum.proto.etcd.LeaseRevokeRequest;
 import io.kvorum.proto.etcd.PutRequest;
+import io.kvorum.proto.etcd.TxnRequest;
 import io.kvorum.raft.Entry;
 import io.kvorum.raft.EntryId;
 import io.kvorum.raft.EntryKind;
@@ -20,6 +26,7 @@ import io.kvorum.server.propose.Proposals;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -132,6 +139,69 @@ class AppliedBatchesTest {
     bench.applyAll();
 
     assertThat(bench.changes).extracting(ChangeSet::revision).containsExactly(2L, 3L, 4L);
+  }
+
+  /// Keep-alive responses leave at a pause, and must not report the end of a lease too early.
+  @Test
+  void leaseRevoked_nextPause_itsKeysAreNoLongerVisible() {
+    grant(7);
+    bench.put("a", "1", 7);
+    List<Boolean> orphaned = new ArrayList<>();
+    bench.meanwhile =
+        () ->
+            orphaned.add(
+                !bench.batches.leases().all().contains(new LeaseId(7))
+                    && bench.get("a").isPresent());
+
+    bench.propose(LogCommand.newBuilder().setLeaseRevoke(LeaseRevokeRequest.newBuilder().setID(7)));
+    bench.propose(put("b"));
+    bench.applyAll();
+
+    assertThat(orphaned).containsOnly(false);
+  }
+
+  @Test
+  void manyKeysOnALease_permissionScan_pausesAndReachesTheLastKey() {
+    grant(7);
+    ApplyBatch filling = bench.store.newBatch();
+    WriteTxn txn = filling.write();
+    for (int key = 1_000; key < 2_000; key++) {
+      var _ = txn.put(bytes("k" + key), ByteString.EMPTY, 7);
+    }
+    var _ = txn.end();
+    var _ = filling.commit(2, 3);
+    AtomicInteger pauses = new AtomicInteger();
+    ApplyBatch batch = bench.store.newBatch(pauses::incrementAndGet);
+
+    assertThat(batch.allAttached(7, key -> !key.equals(bytes("k1999")))).isFalse();
+    assertThat(pauses).hasValueGreaterThan(2);
+    assertThat(batch.allAttached(7, _ -> true)).isTrue();
+    batch.abandon();
+  }
+
+  @Test
+  void largeValue_readByAWrite_isNotHeldByTheResult() {
+    bench.put("a", "x".repeat(100_000));
+    TxnRequest.Builder get = TxnRequest.newBuilder();
+    get.addSuccessBuilder().getRequestRangeBuilder().setKey(bytes("a"));
+    PutRequest.Builder replace = PutRequest.newBuilder().setKey(bytes("a")).setPrevKv(true);
+
+    List<Workbench.Outcome> outcomes =
+        List.of(
+            bench.propose(LogCommand.newBuilder().setTxn(get)),
+            bench.propose(LogCommand.newBuilder().setPut(replace)));
+    bench.applyAll();
+
+    for (Workbench.Outcome outcome : outcomes) {
+      ApplyResult.Applied applied = (ApplyResult.Applied) outcome.result();
+      assertThat(applied.response().getSerializedSize()).isLessThan(100);
+      assertThat(applied.late()).hasSize(1);
+    }
+  }
+
+  private void grant(long id) {
+    bench.applied(
+        LogCommand.newBuilder().setLeaseGrant(LeaseGrantRequest.newBuilder().setID(id).setTTL(60)));
   }
 
   private static LogCommand.Builder put(String key) {

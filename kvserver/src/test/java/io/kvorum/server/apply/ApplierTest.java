@@ -7,10 +7,11 @@ import io.kvorum.invariant.InvariantViolation;
 import io.kvorum.lease.LeaseId;
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.proto.command.LogCommand;
+import io.kvorum.proto.etcd.Compare;
 import io.kvorum.proto.etcd.DeleteRangeRequest;
 import io.kvorum.proto.etcd.LeaseGrantRequest;
+import io.kvorum.proto.etcd.LeaseRevokeRequest;
 import io.kvorum.proto.etcd.PutRequest;
-import io.kvorum.proto.etcd.RequestOp;
 import io.kvorum.proto.etcd.TxnRequest;
 import io.kvorum.raft.Entry;
 import io.kvorum.raft.EntryId;
@@ -31,16 +32,21 @@ import io.kvorum.server.read.ReadFailure;
 import io.kvorum.server.read.ReadLimits;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Named;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /// Tests the real thread `apply` with entries and requests. The log commits every proposal
 /// immediately.
@@ -48,6 +54,7 @@ import org.junit.jupiter.api.io.TempDir;
 class ApplierTest {
   private static final MemberId MEMBER_5 = new MemberId(5);
   private static final long TERM = 3;
+  private static final long LONG_TTL = 9_000_000;
 
   @TempDir Path directory;
 
@@ -60,6 +67,10 @@ class ApplierTest {
   private LinearizableReads reads;
   private LocalLessor lessor;
   private long lastIndex;
+  private final AtomicLong skewNanos = new AtomicLong();
+
+  /// How far the applier's clock jumps each time it is read. This makes any command slow.
+  private volatile long nanosPerReading;
 
   private volatile Runnable committed = () -> {};
 
@@ -91,7 +102,7 @@ class ApplierTest {
             told,
             new CommitMeter(),
             ApplyLimits.of(Duration.ofSeconds(1), Duration.ofSeconds(7)).withBatch(2, 1 << 20),
-            System::nanoTime);
+            () -> System.nanoTime() + skewNanos.addAndGet(nanosPerReading));
     reads =
         new LinearizableReads(
             this::confirm,
@@ -179,91 +190,146 @@ class ApplierTest {
     assertThat(answer.join()).isEqualTo(new Lessor.KeepAlive.Renewed(60));
   }
 
+  static Stream<Named<List<LogCommand.Builder>>> slowWork() {
+    TxnRequest.Builder compares = TxnRequest.newBuilder();
+    TxnRequest.Builder nested = TxnRequest.newBuilder();
+    TxnRequest.Builder deletes = TxnRequest.newBuilder();
+    TxnRequest.Builder gets = TxnRequest.newBuilder();
+    List<LogCommand.Builder> backlog = new ArrayList<>();
+    for (int i = 0; i < 128; i++) {
+      ByteString key = Workbench.bytes("k" + i);
+      compares.addCompare(exists(key).setRangeEnd(Workbench.bytes("l")));
+      nested.addSuccessBuilder().getRequestTxnBuilder().addCompare(exists(key));
+      deletes.addSuccessBuilder().getRequestDeleteRangeBuilder().setKey(key);
+      gets.addSuccessBuilder().getRequestRangeBuilder().setKey(key);
+      backlog.add(put("other" + i));
+    }
+    return Stream.of(
+        Named.of("large delete", List.of(deleteAll())),
+        Named.of("range compares", List.of(LogCommand.newBuilder().setTxn(compares))),
+        Named.of("nested compares", List.of(LogCommand.newBuilder().setTxn(nested))),
+        Named.of("small deletes", List.of(LogCommand.newBuilder().setTxn(deletes))),
+        Named.of("gets", List.of(LogCommand.newBuilder().setTxn(gets))),
+        Named.of("backlog", backlog));
+  }
+
+  private static Compare.Builder exists(ByteString key) {
+    return Compare.newBuilder().setKey(key).setResult(Compare.CompareResult.GREATER).setVersion(0);
+  }
+
+  @ParameterizedTest
+  @MethodSource("slowWork")
+  void slowWork_inProgress_keepAliveIsServedBeforeItEnds(List<LogCommand.Builder> work) {
+    grantLease7();
+
+    List<String> answers = answersAround(work, this::keepLease7Alive);
+
+    assertThat(answers).containsExactly(new Lessor.KeepAlive.Renewed(LONG_TTL).toString(), "done");
+  }
+
   @Test
-  void largeDelete_underWay_keepAliveIsAnsweredBeforeIt() {
-    applier.statusChanged(status.get());
-    submit(
-            LogCommand.newBuilder()
-                .setLeaseGrant(LeaseGrantRequest.newBuilder().setID(7).setTTL(60)))
-        .join();
+  void revokeInTheBacklog_keepAliveArrives_isNotRenewed() {
+    grantLease7();
+    List<LogCommand.Builder> work = new ArrayList<>(List.of(deleteAll()));
+    work.add(LogCommand.newBuilder().setLeaseRevoke(LeaseRevokeRequest.newBuilder().setID(7)));
+
+    List<String> answers = answersAround(work, this::keepLease7Alive);
+
+    while (answers.size() < 2) {
+      Thread.onSpinWait();
+    }
+    assertThat(answers).containsExactly("done", new Lessor.KeepAlive.Gone().toString());
+  }
+
+  /// The transaction may not create a revision, so the header of a historical read is unknown.
+  @Test
+  void txnThatChangesNothing_inProgress_noRevisionIsPredicted() {
+    TxnRequest.Builder txn = TxnRequest.newBuilder();
+    txn.addCompare(exists(Workbench.bytes("k")).setRangeEnd(Workbench.bytes("l")));
+    txn.addFailureBuilder().setRequestDeleteRange(deleteAll().getDeleteRange());
 
     List<String> answers =
-        answersAroundLargeDelete(
-            heard ->
-                lessor.keepAlive(
-                    new LeaseId(7),
-                    Runnable::run,
-                    new Lessor.Callback<>() {
-                      @Override
-                      public void answered(Lessor.KeepAlive result) {
-                        heard.add(result.toString());
-                      }
+        answersAround(List.of(LogCommand.newBuilder().setTxn(txn)), this::readThePast);
 
-                      @Override
-                      public void failed(LeaseFailure reason) {
-                        heard.add(reason.toString());
-                      }
-                    }));
+    assertThat(answers).startsWith("done");
+  }
 
-    assertThat(answers).containsExactly(new Lessor.KeepAlive.Renewed(60).toString(), "deleted");
+  private void grantLease7() {
+    applier.statusChanged(status.get());
+    LeaseGrantRequest.Builder grant = LeaseGrantRequest.newBuilder().setID(7).setTTL(LONG_TTL);
+    submit(LogCommand.newBuilder().setLeaseGrant(grant)).join();
+  }
+
+  private void keepLease7Alive(List<String> heard) {
+    CompletableFuture<Lessor.KeepAlive> answer = new CompletableFuture<>();
+    var _ = answer.whenComplete((result, _) -> heard.add(String.valueOf(result)));
+    lessor.keepAlive(new LeaseId(7), Runnable::run, future(answer));
   }
 
   /// The predicted revision includes the delete and the put after it.
   @Test
   void largeDelete_underWay_pastIsReadableBeforeIt() {
-    List<String> answers =
-        answersAroundLargeDelete(
-            heard ->
-                reads.whenReady(
-                    Runnable::run,
-                    LinearizableReads.Need.PAST,
-                    new LinearizableReads.Callback() {
-                      @Override
-                      public void ready() {
-                        heard.add("ready");
-                      }
+    List<String> answers = answersAround(List.of(deleteAll()), this::readThePast);
 
-                      @Override
-                      public void pastReady(long revision) {
-                        heard.add("past of " + revision + ", head " + store.head());
-                      }
-
-                      @Override
-                      public void failed(ReadFailure failure) {
-                        heard.add(failure.toString());
-                      }
-                    }));
-
-    assertThat(answers).containsExactly("past of 4, head 2", "deleted");
+    assertThat(answers).containsExactly("past of 4, head 2", "done");
   }
 
-  /// Proposes puts of many keys, one delete of all these keys, and another put. Calls `ask` once
-  /// the first puts are published, and returns the answers received until the delete was answered.
-  private List<String> answersAroundLargeDelete(Consumer<List<String>> ask) {
+  private void readThePast(List<String> heard) {
+    reads.whenReady(
+        Runnable::run,
+        LinearizableReads.Need.PAST,
+        new LinearizableReads.Callback() {
+          @Override
+          public void ready() {
+            heard.add("ready");
+          }
+
+          @Override
+          public void pastReady(long revision) {
+            heard.add("past of " + revision + ", head " + store.head());
+          }
+
+          @Override
+          public void failed(ReadFailure failure) {
+            heard.add(failure.toString());
+          }
+        });
+  }
+
+  private static LogCommand.Builder deleteAll() {
+    return LogCommand.newBuilder()
+        .setDeleteRange(
+            DeleteRangeRequest.newBuilder()
+                .setKey(Workbench.bytes("k"))
+                .setRangeEnd(Workbench.bytes("l")));
+  }
+
+  /// Proposes puts of many keys, the work, and another put. Calls `ask` once the first puts are
+  /// committed, and returns the answers, including "done" for the last command of the work.
+  private List<String> answersAround(List<LogCommand.Builder> work, Consumer<List<String>> ask) {
     List<String> heard = new CopyOnWriteArrayList<>();
     CompletableFuture<Void> handedOver = new CompletableFuture<>();
-    AtomicBoolean asked = new AtomicBoolean();
+    CompletableFuture<Void> isBlocked = new CompletableFuture<>();
     committed =
         () -> {
-          if (store.liveKeys() > 0 && !asked.getAndSet(true)) {
+          if (store.liveKeys() > 0 && isBlocked.complete(null)) {
             handedOver.join();
+            nanosPerReading = 1_000_000_000;
             ask.accept(heard);
           }
         };
     TxnRequest.Builder puts = TxnRequest.newBuilder();
     for (int key = 0; key < 6_000; key++) {
-      PutRequest put = PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("k" + key)).build();
-      puts.addSuccess(RequestOp.newBuilder().setRequestPut(put));
+      puts.addSuccessBuilder().getRequestPutBuilder().setKey(Workbench.bytes("k" + key));
     }
-    var all = DeleteRangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("k"));
-    all.setRangeEnd(ByteString.copyFromUtf8("l"));
-    var _ = submit(LogCommand.newBuilder().setTxn(puts));
-    CompletableFuture<Void> deleted =
-        submit(LogCommand.newBuilder().setDeleteRange(all)).thenAccept(_ -> heard.add("deleted"));
-    var _ = submit(put("behind"));
 
+    var _ = submit(LogCommand.newBuilder().setTxn(puts));
+    isBlocked.join();
+    CompletableFuture<Void> done =
+        work.stream().map(this::submit).toList().getLast().thenAccept(_ -> heard.add("done"));
+    var _ = submit(put("behind"));
     handedOver.complete(null);
-    deleted.join();
+    done.join();
     return heard;
   }
 

@@ -30,7 +30,8 @@ class CommittedAheadTest {
       entry(20, LogCommand.newBuilder().setDeleteRange(DeleteRangeRequest.getDefaultInstance()));
 
   private final Leases leases = new Leases();
-  private final CommittedAhead ahead = new CommittedAhead(LARGE, 100, false, leases);
+  private final CommittedAhead ahead = new CommittedAhead(leases);
+  private final RevisionForecast forecast = new RevisionForecast(LARGE, 100, false, ahead);
 
   CommittedAheadTest() {
     leases.grant(Lease.granted(LEASE_7, 60, new LeaseGeneration(1)));
@@ -39,10 +40,10 @@ class CommittedAheadTest {
 
   @Test
   void putsBehind_countAsRevisions() {
-    ahead.look(List.of(LARGE, put(21, 0), put(22, 7)));
-    ahead.look(List.of(put(22, 7), put(23, 0)));
+    look(List.of(LARGE, put(21, 0), put(22, 7)));
+    look(List.of(put(22, 7), put(23, 0)));
 
-    assertThat(ahead.foresight()).isEqualTo(new Foresight(23, 23, 104));
+    assertThat(forecast.foresight()).isEqualTo(new Foresight(23, 23, 104));
   }
 
   /// Another member may already have told a client that the history is compacted.
@@ -51,9 +52,9 @@ class CommittedAheadTest {
     LogCommand.Builder compaction =
         LogCommand.newBuilder().setCompaction(CompactionRequest.newBuilder().setRevision(50));
 
-    ahead.look(List.of(put(21, 0), entry(22, compaction), put(23, 0)));
+    look(List.of(put(21, 0), entry(22, compaction), put(23, 0)));
 
-    assertThat(ahead.foresight()).isEqualTo(new Foresight(23, 21, 102));
+    assertThat(forecast.foresight()).isEqualTo(new Foresight(23, 21, 102));
   }
 
   /// Whether a transaction creates a revision depends on its guards.
@@ -61,9 +62,9 @@ class CommittedAheadTest {
   void transactionBehind_endsWhatIsKnownOfThePast() {
     LogCommand.Builder txn = LogCommand.newBuilder().setTxn(TxnRequest.getDefaultInstance());
 
-    ahead.look(List.of(entry(21, txn), put(22, 0)));
+    look(List.of(entry(21, txn), put(22, 0)));
 
-    assertThat(ahead.foresight()).isEqualTo(new Foresight(22, 20, 101));
+    assertThat(forecast.foresight()).isEqualTo(new Foresight(22, 20, 101));
   }
 
   @Test
@@ -71,11 +72,30 @@ class CommittedAheadTest {
     LogCommand.Builder revoke =
         LogCommand.newBuilder().setLeaseRevoke(LeaseRevokeRequest.newBuilder().setID(7));
 
-    ahead.look(List.of(entry(21, revoke)));
+    look(List.of(entry(21, revoke)));
 
     assertThat(ahead.staysAlive(LEASE_7)).isFalse();
     assertThat(ahead.staysAlive(LEASE_8)).isTrue();
     assertThat(ahead.staysAlive(new LeaseId(9))).isFalse();
+  }
+
+  /// A revoke may be denied, or the lease granted again.
+  @Test
+  void revokesBehind_lastOnePublished_leaseCountsAsAliveAgain() {
+    LogCommand.Builder revoke =
+        LogCommand.newBuilder().setLeaseRevoke(LeaseRevokeRequest.newBuilder().setID(7));
+    look(List.of(entry(21, revoke), entry(22, revoke)));
+
+    ahead.advanceTo(21);
+    assertThat(ahead.staysAlive(LEASE_7)).isFalse();
+
+    ahead.advanceTo(22);
+    assertThat(ahead.staysAlive(LEASE_7)).isTrue();
+  }
+
+  private void look(List<Entry> entries) {
+    ahead.look(entries);
+    forecast.look(entries);
   }
 
   private static Entry put(long index, long lease) {

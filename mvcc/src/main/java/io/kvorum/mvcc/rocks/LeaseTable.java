@@ -101,8 +101,14 @@ public final class LeaseTable {
   /// Whether `condition` holds for every user key that is attached to a lease. Reads no further
   /// than to the first one for which it does not.
   public static boolean allAttached(StateView view, long leaseId, Predicate<byte[]> condition) {
-    byte[] prefix = KeyLayout.attachmentPrefix(leaseId);
-    try (RowCursor rows = view.scan(Family.LEASE, prefix, KeyLayout.prefixEnd(prefix))) {
+    return allAttached(view, leaseId, null, condition);
+  }
+
+  /// Likewise, for the keys after `after`. `null` stands before all keys.
+  public static boolean allAttached(
+      StateView view, long leaseId, byte @Nullable [] after, Predicate<byte[]> condition) {
+    byte[] end = KeyLayout.prefixEnd(KeyLayout.attachmentPrefix(leaseId));
+    try (RowCursor rows = view.scan(Family.LEASE, startAfter(leaseId, after), end)) {
       while (rows.isValid()) {
         if (!condition.test(KeyLayout.attachedUserKey(rows.key()))) {
           return false;

@@ -3,12 +3,7 @@ package io.kvorum.server.grpc.range;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.WireFormat;
-import io.kvorum.mvcc.KeyRange;
-import io.kvorum.mvcc.KeyValue;
-import io.kvorum.mvcc.RangeCursor;
-import io.kvorum.mvcc.RangeQuery;
 import io.kvorum.mvcc.ReadTxn;
-import io.kvorum.proto.etcd.Compare;
 import io.kvorum.proto.etcd.RangeRequest;
 import io.kvorum.proto.etcd.RequestOp;
 import io.kvorum.proto.etcd.ResponseHeader;
@@ -16,7 +11,7 @@ import io.kvorum.proto.etcd.ResponseOp;
 import io.kvorum.proto.etcd.TxnRequest;
 import io.kvorum.proto.etcd.TxnResponse;
 import io.kvorum.server.command.ApiRanges;
-import io.kvorum.server.command.GuardRule;
+import io.kvorum.server.command.TxnCompares;
 import io.kvorum.server.grpc.call.GrpcErrors;
 import io.kvorum.server.grpc.call.ReadBudget.Size;
 import io.kvorum.server.grpc.call.Reply;
@@ -34,9 +29,6 @@ import java.util.function.IntConsumer;
 /// Runs read-only transactions on one pinned state. They do not go through the log (spec/api.md
 /// §3.2).
 public final class TxnReads {
-  private static final int GUARD_CHUNK_ROWS = 256;
-  private static final long GUARD_CHUNK_BYTES = 256 << 10;
-
   private final LargeReads reads;
   private final ResponseHeaders headers;
   private final IntConsumer meter;
@@ -72,7 +64,7 @@ public final class TxnReads {
 
   private Sized<Answer<TxnResponse>> sized(PinnedRead read, TxnRequest request) {
     ReadTxn pinned = read.state();
-    boolean succeeded = request.getCompareList().stream().allMatch(guard -> holds(guard, pinned));
+    boolean succeeded = TxnCompares.holdAt(pinned.at(0), request, () -> {});
     List<RequestOp> operations = succeeded ? request.getSuccessList() : request.getFailureList();
     meter.accept(operations.size());
     List<SizedRange> ranges = new ArrayList<>(operations.size());
@@ -98,23 +90,6 @@ public final class TxnReads {
       throw GrpcErrors.COMPACTED.asRuntimeException();
     }
     return read.size(read.state().at(revision), ApiRanges.query(request));
-  }
-
-  /// Tells whether every key in the guard's range satisfies the guard. An empty range is treated
-  /// like a missing key.
-  private static boolean holds(Compare guard, ReadTxn pinned) {
-    KeyRange range = KeyRange.of(guard.getKey(), guard.getRangeEnd());
-    RangeCursor cursor = pinned.at(0).cursor(RangeQuery.all(range));
-    boolean empty = true;
-    while (!cursor.isExhausted()) {
-      for (KeyValue pair : cursor.next(GUARD_CHUNK_ROWS, GUARD_CHUNK_BYTES)) {
-        empty = false;
-        if (!GuardRule.holds(guard, pair)) {
-          return false;
-        }
-      }
-    }
-    return !empty || GuardRule.holdsForMissing(guard);
   }
 
   /// The fields of the response besides its operations. The headers of nested responses contain
