@@ -207,6 +207,9 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
   }
 
   private static <A> void answer(Reply<A> reply, Supplier<A> scan) {
+    if (reply.isCancelled()) {
+      return; // the caller gave up while the scan was queued
+    }
     try {
       reply.send(scan.get());
     } catch (RevisionRefused refused) {
