@@ -15,6 +15,7 @@ import io.kvorum.server.backup.ScheduledBackups;
 import io.kvorum.server.backup.StoreBackups;
 import io.kvorum.server.compaction.CompactionSchedule;
 import io.kvorum.server.compaction.ScheduledCompactions;
+import io.kvorum.server.config.HeapLimits;
 import io.kvorum.server.config.MemberConfig;
 import io.kvorum.server.config.MemberConfig.TokenKind;
 import io.kvorum.server.grpc.AuthService;
@@ -260,6 +261,7 @@ final class ClientApi {
 
   private LeaseService leases(AccessControl access, Writes writes, LargeReads large) {
     long minTtlSeconds = (3 * config.consensus().electionTimeout().toMillis() + 1999) / 2000;
+    long maxLeases = HeapLimits.ofProcess().maxLeases();
     return new LeaseService(
         writes,
         metrics
@@ -270,7 +272,10 @@ final class ClientApi {
         headers,
         access,
         threads.loops(),
-        new LeaseService.LeaseGrants(minTtlSeconds, new Random(threads.nanoClock().getAsLong())),
+        new LeaseService.LeaseGrants(
+            minTtlSeconds,
+            new Random(threads.nanoClock().getAsLong()),
+            () -> store.leaseCount() >= maxLeases),
         new LeaseService.KeyScans(
             new LeaseKeyReads(access, large), threads.leaseChecks(), threads.reads().bulk()));
   }

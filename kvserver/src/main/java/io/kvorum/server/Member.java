@@ -1,8 +1,8 @@
 package io.kvorum.server;
 
 import io.kvorum.mvcc.watch.WatchHub;
-import io.kvorum.mvcc.watch.WatchLimits;
 import io.kvorum.raft.log.LogOptions;
+import io.kvorum.server.config.HeapLimits;
 import io.kvorum.server.config.MemberConfig;
 import io.kvorum.server.config.MemberConfig.Discovery;
 import io.kvorum.server.data.DataFailure;
@@ -103,7 +103,8 @@ public final class Member implements AutoCloseable {
     this.threads = new MemberThreads(lifetime, CLOCK);
     this.watches =
         lifetime.add(
-            new WatchHub(files.store(), WatchLimits.STANDARD, threads.background(), CLOCK));
+            new WatchHub(
+                files.store(), HeapLimits.ofProcess().watches(), threads.background(), CLOCK));
     this.replica = new Replica(config, files, watches, metrics, CLOCK, lifetime);
     this.cluster = new ClusterSide(config, replica, CLOCK, lifetime);
     this.startChecks = new StartChecks(config, replica, cluster.peerHashes(), lifetime);

@@ -24,6 +24,7 @@ import io.kvorum.server.cluster.PeerSide;
 import io.kvorum.server.cluster.Removal;
 import io.kvorum.server.command.FeatureLevel;
 import io.kvorum.server.command.ProposalId;
+import io.kvorum.server.config.HeapLimits;
 import io.kvorum.server.config.MemberConfig;
 import io.kvorum.server.config.MemberConfig.TokenKind;
 import io.kvorum.server.data.FlushSchedule;
@@ -197,13 +198,14 @@ final class Replica {
     long timeoutTicks =
         consensus.electionTimeout().toMillis() / consensus.heartbeatInterval().toMillis();
     long tailEntries = Math.min(config.storage().catchUpEntries(), Integer.MAX_VALUE);
-    return RaftNodeOptions.of(
-        self(),
-        core.withElection(
-                new RaftOptions.Election(
-                    Math.toIntExact(timeoutTicks), 1, consensus.preVote(), true))
-            .withTail(new RaftOptions.Tail((int) tailEntries, core.tail().bytes())),
-        consensus.heartbeatInterval());
+    return HeapLimits.ofProcess()
+        .raft(
+            self(),
+            core.withElection(
+                    new RaftOptions.Election(
+                        Math.toIntExact(timeoutTicks), 1, consensus.preVote(), true))
+                .withTail(new RaftOptions.Tail((int) tailEntries, core.tail().bytes())),
+            consensus.heartbeatInterval());
   }
 
   MemberId self() {

@@ -20,6 +20,7 @@ import io.kvorum.server.apply.ClusterState;
 import io.kvorum.server.cluster.MemberIds;
 import io.kvorum.server.command.ApiVersion;
 import io.kvorum.server.command.ProgramOutdated;
+import io.kvorum.server.config.HeapLimits;
 import io.kvorum.server.config.MemberConfig;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -65,6 +66,8 @@ public record MemberFiles(
       DataDirectory directory, MemberConfig config, LogOptions logOptions) throws DataFailure {
     StoreOptions storeOptions =
         StoreOptions.defaults()
+            .withRecentRecordsBytes(
+                HeapLimits.ofProcess().cache(StoreOptions.defaults().recentRecordsBytes()))
             .withNativeBudgetBytes(config.storage().engineMemoryBytes())
             .withNativeLibraryDirectory(directory.temporary());
     boolean isForced = config.identity().mode() == MemberConfig.BootstrapMode.FORCE_NEW_CLUSTER;

@@ -34,6 +34,7 @@ import io.kvorum.server.grpc.range.LeaseKeyReads;
 import io.kvorum.server.transport.EventLoops;
 import java.util.List;
 import java.util.concurrent.Executor;
+import java.util.function.BooleanSupplier;
 import java.util.random.RandomGenerator;
 
 /// The lease requests of clients (etcd API: Lease, spec/api.md §3.4). Grants and revokes are
@@ -60,7 +61,8 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
   ///
   /// @param minTtlSeconds the shortest TTL; requests for a shorter one are raised to it
   /// @param random chooses the lease id if the client has not chosen one
-  public record LeaseGrants(long minTtlSeconds, RandomGenerator random) {
+  /// @param isFull whether there are as many leases as this member's heap allows
+  public record LeaseGrants(long minTtlSeconds, RandomGenerator random, BooleanSupplier isFull) {
     LeaseGrantRequest complete(LeaseGrantRequest request) {
       return request.toBuilder()
           .setTTL(Math.max(request.getTTL(), minTtlSeconds))
@@ -90,6 +92,10 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
   public void leaseGrant(LeaseGrantRequest request, StreamObserver<LeaseGrantResponse> observer) {
     Reply<LeaseGrantResponse> reply = Reply.to(observer);
     if (!writes.haveRoomFor(StorageQuota.costOf(request), reply)) {
+      return;
+    }
+    if (grants.isFull().getAsBoolean()) {
+      reply.fail(GrpcErrors.TOO_MANY_LEASES);
       return;
     }
     writes.propose(

@@ -2,6 +2,7 @@ package io.kvorum.server.grpc;
 
 import static io.kvorum.server.grpc.call.TxnRequests.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
@@ -52,6 +53,15 @@ class LeaseServiceTest {
   @AfterEach
   void stop() {
     served.close();
+  }
+
+  @Test
+  void leaseLimitReached_grant_isRejectedWithoutAProposal() {
+    served.hasTooManyLeases = true;
+
+    assertThatThrownBy(() -> leases.leaseGrant(LeaseGrantRequest.newBuilder().setTTL(60).build()))
+        .hasMessageStartingWith("RESOURCE_EXHAUSTED: kvorum: too many leases");
+    assertThat(served.commands.proposed()).isEmpty();
   }
 
   @Test

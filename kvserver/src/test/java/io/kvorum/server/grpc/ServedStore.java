@@ -141,6 +141,8 @@ final class ServedStore implements AutoCloseable {
   /// What the member applies while a read waits to be confirmed.
   volatile Runnable applyBeforeReads = () -> {};
 
+  volatile boolean hasTooManyLeases;
+
   private final AtomicLong quotaUsedBytes = new AtomicLong();
 
   static ServedStore in(Path directory) throws IOException {
@@ -199,7 +201,7 @@ final class ServedStore implements AutoCloseable {
             headers,
             access,
             loops(),
-            new LeaseService.LeaseGrants(MIN_TTL_SECONDS, new Random(7)),
+            new LeaseService.LeaseGrants(MIN_TTL_SECONDS, new Random(7), () -> hasTooManyLeases),
             new LeaseService.KeyScans(new LeaseKeyReads(access, largeReads()), threads, threads)),
         new ClusterService(
             () -> MEMBERS,

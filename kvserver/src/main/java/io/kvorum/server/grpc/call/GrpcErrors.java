@@ -58,6 +58,9 @@ public final class GrpcErrors {
       Status.UNAVAILABLE.withDescription("kvorum: the connection is being closed");
   static final Status REQUEST_INCOMPLETE =
       Status.DEADLINE_EXCEEDED.withDescription("kvorum: the request did not arrive in time");
+  public static final Status TOO_MANY_LEASES =
+      Status.RESOURCE_EXHAUSTED.withDescription(
+          "kvorum: too many leases; revoke some, or give the members a larger heap");
   public static final Status TOO_MANY_SNAPSHOTS =
       Status.RESOURCE_EXHAUSTED.withDescription(
           "kvorum: this member already sends as many snapshots as it may; try again later");
