@@ -37,7 +37,8 @@ public final class HandshakeCrowd implements AutoCloseable {
     return crowd;
   }
 
-  private static byte[] clientHello() throws IOException {
+  /// The first message of a TLS handshake.
+  public static byte[] clientHello() throws IOException {
     try {
       SSLEngine engine = SSLContext.getDefault().createSSLEngine();
       engine.setUseClientMode(true);

@@ -19,7 +19,7 @@ import java.util.List;
 /// An HTTP/2 connection on which a test can send any bytes, also invalid ones.
 ///
 /// Each frame is written by itself. Closing resets the connection.
-final class RawHttp2 implements AutoCloseable {
+public final class RawHttp2 implements AutoCloseable {
   static final byte[] PREFACE =
       "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".getBytes(StandardCharsets.US_ASCII);
   static final int HUGE_WINDOW = Integer.MAX_VALUE;
@@ -45,7 +45,7 @@ final class RawHttp2 implements AutoCloseable {
   }
 
   /// The frame types of RFC 9113 §6.
-  enum FrameType {
+  public enum FrameType {
     DATA(0),
     HEADERS(1),
     RST_STREAM(3),
@@ -63,7 +63,7 @@ final class RawHttp2 implements AutoCloseable {
       this.code = code;
     }
 
-    private static FrameType of(int code) {
+    public static FrameType of(int code) {
       for (FrameType type : values()) {
         if (type.code == code) {
           return type;
@@ -73,14 +73,19 @@ final class RawHttp2 implements AutoCloseable {
     }
   }
 
-  static final int END_STREAM = 1;
-  static final int END_HEADERS = 4;
+  public static final int END_STREAM = 1;
+  public static final int END_HEADERS = 4;
 
   /// A header field of a request.
-  record Header(String name, String value) {}
+  public record Header(String name, String value) {}
 
   /// A frame that the server has sent.
   record Frame(FrameType type, int flags, int stream, ByteString payload) {}
+
+  /// The bytes with which a client begins a connection, before its SETTINGS frame.
+  public static byte[] preface() {
+    return PREFACE.clone();
+  }
 
   /// Connects, and sends nothing.
   static RawHttp2 silent(int port) throws IOException {
@@ -124,7 +129,7 @@ final class RawHttp2 implements AutoCloseable {
     write(frame(FrameType.DATA, ends ? END_STREAM : 0, stream, body.array()));
   }
 
-  static byte[] grpcHeaders(String method) {
+  public static byte[] grpcHeaders(String method) {
     return headers(
         List.of(
             new Header(":method", "POST"),
@@ -137,7 +142,7 @@ final class RawHttp2 implements AutoCloseable {
 
   /// Encodes headers with the simplest form of HPACK: literals without indexing and compression
   /// (RFC 7541 §6.2.2).
-  static byte[] headers(List<Header> fields) {
+  public static byte[] headers(List<Header> fields) {
     ByteArrayOutputStream block = new ByteArrayOutputStream();
     for (Header field : fields) {
       block.write(0);
@@ -152,7 +157,7 @@ final class RawHttp2 implements AutoCloseable {
     return block.toByteArray();
   }
 
-  static byte[] frame(FrameType type, int flags, int stream, byte[] payload) {
+  public static byte[] frame(FrameType type, int flags, int stream, byte[] payload) {
     return frame(type, flags, stream, payload.length, payload);
   }
 

@@ -26,7 +26,7 @@ import java.util.function.Function;
 
 /// Three members in processes of their own, without the simulated network between them. So a test
 /// can connect to their peer ports, too.
-final class PlainCluster implements AutoCloseable {
+public final class PlainCluster implements AutoCloseable {
   static final int SIZE = 3;
   private static final int CALL_SECONDS = 20;
   private static final HttpClient HTTP = HttpClient.newHttpClient();
@@ -38,8 +38,8 @@ final class PlainCluster implements AutoCloseable {
   /// The name, files and ports of a member.
   ///
   /// @param directory contains its output in `server.log`, and its data
-  record Place(String name, Path directory, String peerUrl, int clientPort) {
-    static Place of(Path parent, String name) throws IOException {
+  public record Place(String name, Path directory, String peerUrl, int clientPort) {
+    public static Place of(Path parent, String name) throws IOException {
       return of(parent, name, "http");
     }
 
@@ -58,7 +58,7 @@ final class PlainCluster implements AutoCloseable {
     }
 
     /// The URL for clients.
-    String clientUrl() {
+    public String clientUrl() {
       return (isEncrypted() ? "https" : "http") + "://127.0.0.1:" + clientPort;
     }
 
@@ -117,7 +117,7 @@ final class PlainCluster implements AutoCloseable {
   }
 
   /// One member and a connection to it. Used by one thread.
-  static final class Member implements AutoCloseable {
+  public static final class Member implements AutoCloseable {
     private final Place place;
     private final ManagedChannel channel;
     private ServerProcess process;
@@ -132,11 +132,11 @@ final class PlainCluster implements AutoCloseable {
           Grpc.newChannelBuilder(process.endpoint(), InsecureChannelCredentials.create()).build();
     }
 
-    Place place() {
+    public Place place() {
       return place;
     }
 
-    ServerProcess process() {
+    public ServerProcess process() {
       return process;
     }
 
@@ -217,7 +217,7 @@ final class PlainCluster implements AutoCloseable {
   /// Starts a member at each place, and waits until all are healthy.
   ///
   /// @param flags the further flags of each member
-  static PlainCluster start(
+  public static PlainCluster start(
       List<String> program, List<Place> places, Function<Place, String[]> flags)
       throws IOException {
     PlainCluster cluster = new PlainCluster();
@@ -246,7 +246,7 @@ final class PlainCluster implements AutoCloseable {
     return founders(members.stream().map(Member::place).toList());
   }
 
-  List<Member> members() {
+  public List<Member> members() {
     return List.copyOf(members);
   }
 

@@ -1,0 +1,100 @@
+package io.kvorum.testkit.hostile;
+
+import static com.google.protobuf.ByteString.copyFromUtf8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kvorum.proto.etcd.PutRequest;
+import io.kvorum.proto.etcd.RangeRequest;
+import io.kvorum.testkit.hostile.Testbed.Member;
+import io.kvorum.testkit.hostile.Testbed.Options;
+import io.kvorum.testkit.hostile.Testbed.User;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/// No client can make a member run out of memory, or claim the memory that others need.
+@Timeout(300)
+class MemoryAttacksTest {
+  private static final Options SMALL_MEMBER = Options.of(1, 512);
+  private static final int HELM_CHART_MEMORY_MIB = 1_024;
+
+  private static final PutRequest LARGE_PUT =
+      PutRequest.newBuilder()
+          .setKey(copyFromUtf8("good/large"))
+          .setValue(Dataset.zeros(1 << 20))
+          .build();
+
+  @TempDir private Path directory;
+
+  @Test
+  void gzipBombs_withoutCredentials_harmNobodyAndCompressionStillWorks() throws Exception {
+    try (Testbed testbed = Testbed.start(directory, SMALL_MEMBER)) {
+      assertHarmless(testbed, User.ANONYMOUS, Attack.GZIP_BOMBS);
+
+      try (Session session = testbed.connect(testbed.leader(), User.WELL_BEHAVED)) {
+        PutRequest put = LARGE_PUT.toBuilder().setKey(copyFromUtf8("good/gzip")).build();
+        session.kv().withCompression("gzip").put(put);
+        RangeRequest get = RangeRequest.newBuilder().setKey(put.getKey()).build();
+        assertThat(session.kv().withCompression("gzip").range(get).getKvs(0).getValue())
+            .isEqualTo(put.getValue());
+      }
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"UNCLOSED_REQUESTS", "IDLE_STREAMS"})
+  void unfinishedCalls_withoutCredentials_harmNobody(Attack attack) throws Exception {
+    try (Testbed testbed = Testbed.start(directory, SMALL_MEMBER)) {
+      assertHarmless(testbed, User.ANONYMOUS, attack);
+    }
+  }
+
+  @Test
+  void incompleteMessages_sentToTheLeader_leaveMemoryForItsPeers() throws Exception {
+    try (Testbed testbed = Testbed.start(directory, Options.of(3, HELM_CHART_MEMORY_MIB))) {
+      assertHarmless(testbed, User.ANONYMOUS, Attack.INCOMPLETE_MESSAGES);
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"NO_ROLES, LEASE_KEYS", "PERMITTED, UNREAD_LEASE_KEYS"})
+  void keysOfALargeLease_listedThousandsOfTimes_harmNobody(User user, Attack attack)
+      throws Exception {
+    try (Testbed testbed = Testbed.start(directory, SMALL_MEMBER, Dataset.LEASED_KEYS)) {
+      assertHarmless(testbed, user, attack);
+    }
+  }
+
+  /// Attacks the leader. During and after the attack, a client that was already connected must be
+  /// served, and so must new ones with large requests. No member exits, and the term stays the
+  /// same.
+  private static void assertHarmless(Testbed testbed, User user, Attack attack) throws Exception {
+    Member leader = testbed.leader();
+    List<Long> terms = testbed.terms();
+    try (WellBehavedClient client =
+        new WellBehavedClient(testbed, leader, Duration.ofSeconds(30)).start()) {
+      try (Attacker attacker = testbed.attack(leader, user, attack)) {
+        attacker.awaitDelivered();
+        putLargeValueThroughEachMember(testbed);
+        client.awaitRounds(5);
+      }
+      putLargeValueThroughEachMember(testbed);
+      client.awaitRounds(2);
+    }
+    assertThat(testbed.terms()).isEqualTo(terms);
+  }
+
+  private static void putLargeValueThroughEachMember(Testbed testbed) {
+    for (Member member : testbed.members()) {
+      try (Session newcomer = testbed.connect(member, User.WELL_BEHAVED)) {
+        newcomer.kv().put(LARGE_PUT);
+      }
+    }
+  }
+}
