@@ -22,33 +22,21 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/// Measures what a backup of a single member costs it and its clients, and how long it takes to
-/// restore one. Compares Kvorum and etcd by turns. Both are saved with `etcdctl`, and each restores
-/// its own file.
+/// Measures what a backup of a single member costs it, and how long it takes to restore one.
+/// Compares Kvorum and etcd by turns. Both are saved with `etcdctl`, and each restores its own
+/// file.
 public final class Backups {
   private static final int PUTS_PER_TXN = 100;
   private static final int PUTS_PER_SECOND = 2_000;
-  private static final Duration SETTLING = Duration.ofSeconds(2);
-  private static final Duration MEASURED = Duration.ofSeconds(8);
+  private static final Duration SETTLING = Duration.ofSeconds(10);
   private static final Values VALUES = new Values(256);
   private static final List<String> FLAGS = List.of("--quota-backend-bytes=8589934592");
 
-  /// Runs a client only while a core is idle, as if it had a machine of its own.
-  private static final List<String> WHILE_IDLE = List.of("chrt", "--idle", "0");
-
   private static final List<String> FIGURES =
-      List.of(
-          "save, s",
-          "MiB more meanwhile",
-          "p99 of puts alone, ms",
-          "p99 beside backups, ms",
-          "restore, s",
-          "then until the first read, s");
+      List.of("save, s", "MiB more meanwhile", "restore, s", "then until the first read, s");
 
   private final Keys keys;
   private final History history;
@@ -136,7 +124,7 @@ public final class Backups {
         new BulkWriter(side.kind().name(), endpoint(side), VALUES)
             .scattering()
             .write(keys, keys.count(), PUTS_PER_TXN);
-        double _ = p99OfPuts(side); // a new process is slow at first
+        settle(side); // a new process is slow at first
       }
       for (int round = 1; round <= rounds; round++) {
         for (Side side : sides) {
@@ -184,34 +172,19 @@ public final class Backups {
   private List<Double> measure(Side side) throws IOException, InterruptedException {
     if (history == History.COMPACTED) {
       Chores.compact(side.group().member(0));
-      double _ = p99OfPuts(side); // the store deletes its files meanwhile
+      settle(side); // the store deletes its files meanwhile
     }
     long pid = side.group().member(0).running().pid();
     ProcessCost.resetPeak(pid);
     long before = ProcessCost.of(pid).residentBytes();
-    double save = seconds(() -> save(side, List.of()));
+    double save = seconds(() -> save(side));
     double memory = (ProcessCost.of(pid).peakBytes() - before) / (double) (1 << 20);
-    double alone = p99OfPuts(side);
-    CompletableFuture<Double> puts =
-        CompletableFuture.supplyAsync(
-            () -> {
-              try {
-                return p99OfPuts(side);
-              } catch (IOException | InterruptedException e) {
-                throw new CompletionException(e);
-              }
-            },
-            task -> Thread.ofPlatform().daemon().start(task));
-    while (!puts.isDone()) {
-      save(side, WHILE_IDLE);
-    }
-    double beside = puts.join();
     try (MemberGroup restored =
         new MemberGroup(side.kind(), 1, side.directory().resolve("restored"), FLAGS)) {
       double restore = seconds(() -> restored.restoreBackup(side.restore(), side.backup()));
       double start = seconds(() -> restored.start(restored.members()));
       restored.wipe();
-      return List.of(save, memory, alone, beside, restore, start);
+      return List.of(save, memory, restore, start);
     }
   }
 
@@ -227,27 +200,25 @@ public final class Backups {
     return (System.nanoTime() - begun) / 1e9;
   }
 
-  /// @param prefix a command that runs the client
-  private static void save(Side side, List<String> prefix)
-      throws IOException, InterruptedException {
-    List<String> command = new ArrayList<>(prefix);
-    command.addAll(
+  private static void save(Side side) throws IOException, InterruptedException {
+    List<String> command =
         List.of(
             program("etcdctl"),
             "--endpoints=" + endpoint(side),
             "snapshot",
             "save",
-            side.backup().toString()));
+            side.backup().toString());
     MemberGroup.run(command, side.directory().resolve("save.log"));
   }
 
-  private double p99OfPuts(Side side) throws IOException, InterruptedException {
+  /// Runs a light write load that is not measured.
+  private void settle(Side side) throws IOException, InterruptedException {
     LoadPlan plan =
         LoadPlan.closed(List.of(endpoint(side)), 4, 8)
-            .lasting(SETTLING, MEASURED)
+            .lasting(Duration.ZERO, SETTLING)
             .at(PUTS_PER_SECOND);
     try (LoadGenerator generator = new LoadGenerator(plan, Progress.none())) {
-      return generator.run(new PutLoad(keys, VALUES)).millisAt(99);
+      var _ = generator.run(new PutLoad(keys, VALUES));
     }
   }
 }

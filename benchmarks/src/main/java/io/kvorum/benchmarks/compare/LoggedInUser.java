@@ -23,9 +23,8 @@ import java.util.List;
 /// Access control on a member, and a user who may read and write all keys. Closing this object
 /// turns access control off, and removes all users.
 final class LoggedInUser implements AutoCloseable {
-  static final String NAME = "bench";
-  static final String PASSWORD = "the password of everybody";
-
+  private static final String NAME = "bench";
+  private static final String PASSWORD = "the password of everybody";
   private static final String ROOT = "root";
   private static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
 

@@ -66,7 +66,7 @@ record Stage(String name, int filled, List<String> wrapper, List<Case> cases) {
                     new Bar(Figure.FIRST_20, 0.7, 1)))));
   }
 
-  /// The cases that show what TLS costs: the same loads with and without it, and handshakes.
+  /// The cases that show what TLS costs: the same loads with and without it.
   static List<Stage> tls(CertificateFiles certificates) throws IOException {
     SslContext encryption =
         GrpcSslContexts.forClient()
@@ -86,18 +86,10 @@ record Stage(String name, int filled, List<String> wrapper, List<Case> cases) {
                 put,
                 put.encrypted(encryption),
                 get,
-                get.encrypted(encryption),
-                new HandshakeCase(
-                    "handshakes beside 500 puts per second",
-                    puts,
-                    encryption,
-                    certificates,
-                    List.of(
-                        new Bar(Figure.CONNECTIONS, 1, 1.5),
-                        new Bar(Figure.BESIDE_CONNECTIONS, 1, 0.5))))));
+                get.encrypted(encryption))));
   }
 
-  /// The cases that show what access control costs: the same loads with and without it, and logins.
+  /// The cases that show what access control costs: the same loads with and without it.
   static List<Stage> users() {
     PutLoad puts = new PutLoad(FEW, VALUES);
     Bar added = new Bar(Figure.ADDED_CPU, 1, 0.5);
@@ -109,11 +101,7 @@ record Stage(String name, int filled, List<String> wrapper, List<Case> cases) {
                 new UsersCase(new LoadCase("put 16×16", puts, 16, 16, added)),
                 new UsersCase(
                     new LoadCase(
-                        "get 16×4", new RangeLoad(FEW, Shape.KEY, 1, false), 16, 4, added)),
-                new LoginCase(
-                    "logins beside 2,000 puts per second",
-                    puts,
-                    List.of(new Bar(Figure.BESIDE_LOGINS, 1, 0.5))))));
+                        "get 16×4", new RangeLoad(FEW, Shape.KEY, 1, false), 16, 4, added)))));
   }
 
   /// The cases for clusters with this many members.
