@@ -1,5 +1,7 @@
 package io.kvorum.benchmarks.compare;
 
+import static java.util.Objects.requireNonNullElse;
+
 import io.kvorum.benchmarks.Provenance;
 import io.kvorum.benchmarks.cluster.MemberGroup;
 import io.kvorum.benchmarks.load.BulkWriter;
@@ -17,7 +19,6 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -55,28 +56,34 @@ public final class Compare implements Callable<Integer> {
   private boolean auth;
 
   @Option(
+      names = "--neighbors",
+      description = "measure the latency of a well-behaved client beside greedy ones")
+  private boolean neighbors;
+
+  @Option(names = "--values", description = "measure puts with values of 256 B and of 8 KiB")
+  private boolean values;
+
+  @Option(
       names = "--etcd",
       description = "directory of the etcd to compare with (what testkit/etcd/build has built)")
   private @Nullable Path etcd;
 
   @Option(
       names = "--rounds",
-      defaultValue = "5",
-      description = "how often each server runs each case (${DEFAULT-VALUE})")
-  private int rounds;
+      description = "how often each server runs each case (5; 3 with --values, 2 with --neighbors)")
+  private @Nullable Integer rounds;
 
   @Option(
       names = "--seconds",
-      defaultValue = "5",
-      description = "seconds that each run is measured (${DEFAULT-VALUE})")
-  private int seconds;
+      description = "seconds that each run is measured (5; 3 with --neighbors)")
+  private @Nullable Integer seconds;
 
   @Option(
       names = "--warm-up",
-      defaultValue = "20",
       description =
-          "seconds for which both servers get the load before it is measured (${DEFAULT-VALUE})")
-  private int warmUpSeconds;
+          "seconds for which both servers get the load before it is measured"
+              + " (20; 15 with --values, 1 with --neighbors)")
+  private @Nullable Integer warmUpSeconds;
 
   @Option(
       names = "--only",
@@ -93,6 +100,25 @@ public final class Compare implements Callable<Integer> {
   @SuppressWarnings("UnusedVariable") // picocli reads it
   private boolean help;
 
+  /// The sets of cases, of which a run measures one.
+  private enum Suite {
+    ONE_MEMBER("--members 1", "compare-1"),
+    THREE_MEMBERS("--members 3", "compare-3"),
+    COLD("--cold", "cold"),
+    TLS("--tls", "compare-tls"),
+    AUTH("--auth", "compare-auth"),
+    NEIGHBORS("--neighbors", "compare-neighbors"),
+    VALUES("--values", "compare-values");
+
+    private final String option;
+    private final String resultsName;
+
+    Suite(String option, String resultsName) {
+      this.option = option;
+      this.resultsName = resultsName;
+    }
+  }
+
   private Compare() {}
 
   public static void main(String[] arguments) {
@@ -101,13 +127,7 @@ public final class Compare implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException, InterruptedException {
-    long special = Stream.of(cold, tls, auth).filter(isSet -> isSet).count();
-    if (special > 1 || !(members == 1 || (members == 3 && special == 0))) {
-      throw new CommandLine.ParameterException(
-          new CommandLine(this),
-          "there are cases for 1 and for 3 members; --cold, --tls and --auth each have their own"
-              + " cases for 1");
-    }
+    Suite suite = suite();
     if (etcd != null) {
       var _ = System.setProperty("kvorum.etcd", etcd.toAbsolutePath().toString());
     }
@@ -118,38 +138,78 @@ public final class Compare implements Callable<Integer> {
     Comparison comparison = new Comparison();
     Path directory = Files.createTempDirectory("compare");
     System.out.println("servers live in " + directory);
-    List<Stage> stages = cold ? Stage.cold() : auth ? Stage.users() : Stage.of(members);
-    if (tls) {
-      CertificateFiles files =
-          new Authority("compare").issueTo(directory.resolve("certificates"), "n1", "127.0.0.1");
-      flags.addAll(files.flags());
-      stages = Stage.tls(files);
-    }
-    for (Stage stage : stages) {
+    for (Stage stage : stages(suite, directory)) {
       List<Case> cases = stage.cases().stream().filter(one -> one.name().contains(only)).toList();
       if (!cases.isEmpty()) {
         run(stage, cases, directory.resolve(stage.name().replace(' ', '-')), comparison);
       }
     }
     Directories.delete(directory); // after a failure it is kept for analysis
-    String selected = cold ? "cold" : tls ? "tls" : auth ? "auth" : Integer.toString(members);
-    ComparisonReport report =
-        new ComparisonReport(
-            comparison,
-            cold
-                ? "benchmarks/compare --cold --rounds %d".formatted(rounds)
-                : "benchmarks/compare --%s --rounds %d --seconds %d --warm-up %d"
-                    .formatted(
-                        tls || auth ? selected : "members " + selected,
-                        rounds,
-                        seconds,
-                        warmUpSeconds),
-            provenance);
+    ComparisonReport report = new ComparisonReport(comparison, command(suite), provenance);
     report.print(System.out);
     report.write(
         results == null ? Provenance.root().resolve("benchmarks/results") : results,
-        cold ? selected : "compare-" + selected);
+        suite.resultsName);
     return 0;
+  }
+
+  private Suite suite() {
+    List<Suite> selected = new ArrayList<>();
+    Map.of(
+            Suite.THREE_MEMBERS, members == 3,
+            Suite.COLD, cold,
+            Suite.TLS, tls,
+            Suite.AUTH, auth,
+            Suite.NEIGHBORS, neighbors,
+            Suite.VALUES, values)
+        .forEach(
+            (suite, isSet) -> {
+              if (isSet) {
+                selected.add(suite);
+              }
+            });
+    if (selected.size() > 1 || (members != 1 && members != 3)) {
+      throw new CommandLine.ParameterException(
+          new CommandLine(this),
+          "there are cases for 1 and for 3 members; --cold, --tls, --auth, --neighbors and --values"
+              + " each have their own cases for 1");
+    }
+    return selected.isEmpty() ? Suite.ONE_MEMBER : selected.getFirst();
+  }
+
+  private List<Stage> stages(Suite suite, Path directory) throws IOException {
+    return switch (suite) {
+      case ONE_MEMBER, THREE_MEMBERS -> Stage.of(members);
+      case COLD -> Stage.cold();
+      case AUTH -> Stage.users();
+      case NEIGHBORS -> Stage.neighbors();
+      case VALUES -> Stage.valueSizes();
+      case TLS -> {
+        CertificateFiles files =
+            new Authority("compare").issueTo(directory.resolve("certificates"), "n1", "127.0.0.1");
+        flags.addAll(files.flags());
+        yield Stage.tls(files);
+      }
+    };
+  }
+
+  private String command(Suite suite) {
+    String command = "benchmarks/compare %s --rounds %d".formatted(suite.option, rounds());
+    return cold
+        ? command
+        : "%s --seconds %d --warm-up %d".formatted(command, seconds(), warmUpSeconds());
+  }
+
+  private int rounds() {
+    return requireNonNullElse(rounds, neighbors ? 2 : values ? 3 : 5);
+  }
+
+  private int seconds() {
+    return requireNonNullElse(seconds, neighbors ? 3 : 5);
+  }
+
+  private int warmUpSeconds() {
+    return requireNonNullElse(warmUpSeconds, neighbors ? 1 : values ? 15 : 20);
   }
 
   private void run(Stage stage, List<Case> cases, Path directory, Comparison comparison)
@@ -169,10 +229,10 @@ public final class Compare implements Callable<Integer> {
         }
       }
       // A new process still compiles after one warm-up, so the first one takes twice as long.
-      int warmUp = 2 * warmUpSeconds;
+      int warmUp = 2 * warmUpSeconds();
       for (Case one : cases) {
         run(one, Duration.ofSeconds(warmUp), groups, comparison);
-        warmUp = warmUpSeconds;
+        warmUp = warmUpSeconds();
       }
     } finally {
       groups.values().forEach(MemberGroup::close);
@@ -187,9 +247,9 @@ public final class Compare implements Callable<Integer> {
       System.out.println(one.name() + ": warming " + side.getKey());
       comparison.warmed(one, side.getKey(), one.warm(side.getValue(), warmUp));
     }
-    for (int round = 1; round <= rounds; round++) {
+    for (int round = 1; round <= rounds(); round++) {
       for (Map.Entry<ServerKind, MemberGroup> side : groups.entrySet()) {
-        Map<Figure, Double> figures = one.measure(side.getValue(), Duration.ofSeconds(seconds));
+        Map<Figure, Double> figures = one.measure(side.getValue(), Duration.ofSeconds(seconds()));
         comparison.measured(one, side.getKey(), figures);
         System.out.println(
             "%s, round %d, %s: %s"

@@ -58,6 +58,11 @@ final class Comparison {
     return turns(one, server).median(figure);
   }
 
+  boolean holds(Case one, Bar bar) {
+    return bar.holds(
+        median(one, ServerKind.KVORUM, bar.figure()), median(one, ServerKind.ETCD, bar.figure()));
+  }
+
   /// Kvorum's median divided by etcd's.
   double ratio(Case one, Figure figure) {
     return median(one, ServerKind.KVORUM, figure) / median(one, ServerKind.ETCD, figure);

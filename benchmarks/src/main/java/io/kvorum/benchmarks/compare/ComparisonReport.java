@@ -53,7 +53,7 @@ final class ComparisonReport {
     List<String> lines = new ArrayList<>();
     lines.add("# `" + command + "`");
     lines.add("");
-    lines.add(provenance + ". Medians of all rounds; values have 256 B.");
+    lines.add(provenance + ". Medians of all rounds; values have 256 B unless stated otherwise.");
     lines.add("");
     lines.add("| case | figure | etcd | Kvorum | ratio | bar | aim | |");
     lines.add("|---|---|---|---|---|---|---|---|");
@@ -101,16 +101,18 @@ final class ComparisonReport {
 
   private String row(Case one, Bar bar) {
     double ratio = comparison.ratio(one, bar.figure());
-    return "| %s | %s | %s | %s | **%s** | %s | %s | %s |"
+    return "| %s | %s | %s | %s | %s | %s | %s | %s |"
         .formatted(
             one.name(),
             bar.figure().label,
             plain(comparison.median(one, ServerKind.ETCD, bar.figure())),
             plain(comparison.median(one, ServerKind.KVORUM, bar.figure())),
-            String.format(Locale.ROOT, "%.2f", ratio),
+            Double.isFinite(ratio) ? String.format(Locale.ROOT, "**%.2f**", ratio) : "",
             bar.words(),
             bar.aimWords(),
-            bar.reachesAim(ratio) ? "aim reached" : bar.holds(ratio) ? "holds" : "MISSED");
+            bar.reachesAim(ratio)
+                ? "aim reached"
+                : comparison.holds(one, bar) ? "holds" : "MISSED");
   }
 
   /// The figures that at least one case has.
@@ -180,10 +182,16 @@ final class ComparisonReport {
   }
 
   /// Writes a number with three significant digits, or with all digits before the decimal point.
-  /// Writes nothing for NaN.
+  /// Writes nothing for NaN, and "fails" for the infinite latency of failed requests.
   private static String plain(double value) {
     if (Double.isNaN(value)) {
       return "";
+    }
+    if (Double.isInfinite(value)) {
+      return "fails";
+    }
+    if (value == 0) {
+      return "0";
     }
     double size = Math.abs(value);
     return String.format(

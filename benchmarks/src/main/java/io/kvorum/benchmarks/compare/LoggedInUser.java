@@ -20,11 +20,12 @@ import io.kvorum.proto.etcd.AuthUserGrantRoleRequest;
 import io.kvorum.proto.etcd.AuthenticateRequest;
 import java.util.List;
 
-/// Access control on a member, and a user who may read and write all keys. Closing this object
+/// Access control on a member, and two users who may read and write all keys. Closing this object
 /// turns access control off, and removes all users.
 final class LoggedInUser implements AutoCloseable {
   private static final String NAME = "bench";
   private static final String PASSWORD = "the password of everybody";
+  private static final String NEIGHBOR = "neighbor";
   private static final String ROOT = "root";
   private static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
 
@@ -46,12 +47,15 @@ final class LoggedInUser implements AutoCloseable {
                         .setKey(ZERO)
                         .setRangeEnd(ZERO))
                 .build());
-    for (String name : List.of(ROOT, NAME)) {
+    for (String name : List.of(ROOT, NAME, NEIGHBOR)) {
       var _ =
           auth.userAdd(AuthUserAddRequest.newBuilder().setName(name).setPassword(PASSWORD).build());
       var _ =
           auth.userGrantRole(
-              AuthUserGrantRoleRequest.newBuilder().setUser(name).setRole(name).build());
+              AuthUserGrantRoleRequest.newBuilder()
+                  .setUser(name)
+                  .setRole(name.equals(ROOT) ? ROOT : NAME)
+                  .build());
     }
     var _ = auth.authEnable(AuthEnableRequest.getDefaultInstance());
     token = logIn(NAME);
@@ -68,6 +72,11 @@ final class LoggedInUser implements AutoCloseable {
     return token;
   }
 
+  /// Authenticates the second user, and returns its token.
+  String neighborToken() {
+    return logIn(NEIGHBOR);
+  }
+
   @Override
   public void close() {
     Metadata ofRoot = new Metadata();
@@ -75,7 +84,7 @@ final class LoggedInUser implements AutoCloseable {
     var _ =
         auth.withInterceptors(MetadataUtils.newAttachHeadersInterceptor(ofRoot))
             .authDisable(AuthDisableRequest.getDefaultInstance());
-    for (String name : List.of(ROOT, NAME)) {
+    for (String name : List.of(ROOT, NAME, NEIGHBOR)) {
       var _ = auth.userDelete(AuthUserDeleteRequest.newBuilder().setName(name).build());
     }
     var _ = auth.roleDelete(AuthRoleDeleteRequest.newBuilder().setRole(NAME).build());

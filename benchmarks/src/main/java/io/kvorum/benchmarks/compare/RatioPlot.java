@@ -56,10 +56,17 @@ final class RatioPlot {
     double ratio = comparison.ratio(one, bar.figure());
     double times = better(bar, ratio);
     text(LEFT - 8, y + 15, "end", one.name() + ": " + bar.figure().label);
+    if (Double.isNaN(times)) { // both servers failed
+      return;
+    }
     double from = Math.min(x(1), x(times));
     element(
         "<rect x=\"%.1f\" y=\"%d\" width=\"%.1f\" height=\"%d\" fill=\"%s\"/>",
-        from, y + 3, Math.abs(x(times) - x(1)), ROW - 8, bar.holds(ratio) ? "#5a9" : "#d66");
+        from,
+        y + 3,
+        Math.abs(x(times) - x(1)),
+        ROW - 8,
+        comparison.holds(one, bar) ? "#5a9" : "#d66");
     mark(better(bar, bar.limit()), y, "#222");
     mark(better(bar, bar.aim()), y, "#999");
     text(Math.max(x(1), x(times)) + 6, y + 15, "start", "%.2f".formatted(times));
@@ -70,6 +77,9 @@ final class RatioPlot {
   }
 
   private void mark(double times, int y, String colour) {
+    if (Double.isNaN(times)) { // the target is not a ratio
+      return;
+    }
     element(
         "<line x1=\"%.1f\" x2=\"%.1f\" y1=\"%d\" y2=\"%d\" stroke=\"%s\" stroke-width=\"2\"/>",
         x(times), x(times), y + 1, y + ROW - 3, colour);

@@ -3,6 +3,8 @@ package io.kvorum.benchmarks.compare;
 import io.grpc.netty.GrpcSslContexts;
 import io.kvorum.benchmarks.load.CompareAndPutLoad;
 import io.kvorum.benchmarks.load.FanOutLoad;
+import io.kvorum.benchmarks.load.GreedyClient;
+import io.kvorum.benchmarks.load.GreedyLoad;
 import io.kvorum.benchmarks.load.KeepAliveLoad;
 import io.kvorum.benchmarks.load.Keys;
 import io.kvorum.benchmarks.load.KubernetesLoad;
@@ -14,7 +16,9 @@ import io.kvorum.testkit.CertificateFiles;
 import io.netty.handler.ssl.SslContext;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /// A group of cases that use the same servers. Each stage starts new servers.
 ///
@@ -82,11 +86,7 @@ record Stage(String name, int filled, List<String> wrapper, List<Case> cases) {
         new Stage(
             "TLS",
             FEW.count(),
-            List.of(
-                put,
-                put.encrypted(encryption),
-                get,
-                get.encrypted(encryption))));
+            List.of(put, put.encrypted(encryption), get, get.encrypted(encryption))));
   }
 
   /// The cases that show what access control costs: the same loads with and without it.
@@ -102,6 +102,40 @@ record Stage(String name, int filled, List<String> wrapper, List<Case> cases) {
                 new UsersCase(
                     new LoadCase(
                         "get 16×4", new RangeLoad(FEW, Shape.KEY, 1, false), 16, 4, added)))));
+  }
+
+  /// The cases that show how well a server isolates a well-behaved client from a greedy one.
+  static List<Stage> neighbors() throws IOException {
+    GreedyClient greedy = new GreedyClient();
+    List<Case> cases = new ArrayList<>();
+    cases.add(new NeighborCase(greedy, Optional.empty()));
+    for (GreedyLoad load : GreedyLoad.values()) {
+      cases.add(new NeighborCase(greedy, Optional.of(load)));
+    }
+    return List.of(new Stage("neighbors", GreedyLoad.KEYS.count(), cases));
+  }
+
+  /// The cases that show how the size of the values affects puts.
+  static List<Stage> valueSizes() {
+    return List.of(
+        new Stage(
+            "value sizes",
+            0,
+            List.of(
+                new LoadCase(
+                    "put 16×16 of 256 B",
+                    new PutLoad(FEW, VALUES),
+                    16,
+                    16,
+                    new Bar(Figure.THROUGHPUT, 1.8, 3),
+                    new Bar(Figure.CPU, 0.55, 0.4)),
+                new LoadCase(
+                    "put 16×16 of 8 KiB",
+                    new PutLoad(FEW, new Values(8192)),
+                    16,
+                    16,
+                    new Bar(Figure.THROUGHPUT, 1, 1.8),
+                    new Bar(Figure.CPU, 1, 0.55)))));
   }
 
   /// The cases for clusters with this many members.

@@ -64,12 +64,7 @@ public final class LoadGenerator implements AutoCloseable {
   ///
   /// @throws IOException if operations do not end, or a process cannot be measured
   public LoadResult run(Workload workload) throws IOException, InterruptedException {
-    CountDownLatch ended = new CountDownLatch(plan.slots());
-    List<Slot> slots = slots(workload, ended);
-    long interval = plan.slotIntervalNanos();
-    for (int i = 0; i < slots.size(); i++) {
-      slots.get(i).start(interval * i / slots.size());
-    }
+    Running running = start(workload);
     List<LoadResult.Second> timeline = new ArrayList<>();
     long next = System.nanoTime();
     for (long second = 1; second <= plan.warmUp().toSeconds(); second++) {
@@ -102,12 +97,34 @@ public final class LoadGenerator implements AutoCloseable {
             ProcessCost.of(ownPid()).since(loaderBefore.cpuSeconds()),
             ProcessCost.of(plan.servers()).since(serversBefore.cpuSeconds()),
             since(threadsBefore, serverThreads()));
-    slots.forEach(Slot::stop);
-    if (!ended.await(ENDING_SECONDS, TimeUnit.SECONDS)) {
-      throw new IOException(ended.getCount() + " operations do not end");
+    long unfinished = running.stop();
+    if (unfinished > 0) {
+      throw new IOException(unfinished + " operations do not end");
     }
     progress.done();
     return result;
+  }
+
+  /// Starts the load. It runs until it is stopped, regardless of the durations in the plan.
+  Running start(Workload workload) {
+    CountDownLatch ended = new CountDownLatch(plan.slots());
+    List<Slot> slots = slots(workload, ended);
+    long interval = plan.slotIntervalNanos();
+    for (int i = 0; i < slots.size(); i++) {
+      slots.get(i).start(interval * i / slots.size());
+    }
+    return new Running(slots, ended);
+  }
+
+  /// A load that has been started.
+  record Running(List<Slot> slots, CountDownLatch ended) {
+    /// Stops the load, and waits for the operations in flight.
+    ///
+    /// @return how many of them did not finish in time
+    long stop() throws InterruptedException {
+      slots.forEach(Slot::stop);
+      return ended.await(ENDING_SECONDS, TimeUnit.SECONDS) ? 0 : ended.getCount();
+    }
   }
 
   private List<Slot> slots(Workload workload, CountDownLatch ended) {
@@ -122,7 +139,7 @@ public final class LoadGenerator implements AutoCloseable {
   }
 
   /// Waits until the time `nanos`, and then adds up what all event loops have counted.
-  private Tally tallyAt(long nanos) throws IOException, InterruptedException {
+  Tally tallyAt(long nanos) throws IOException, InterruptedException {
     TimeUnit.NANOSECONDS.sleep(nanos - System.nanoTime());
     Tally sum = Tally.empty();
     for (int i = 0; i < meters.size(); i++) {

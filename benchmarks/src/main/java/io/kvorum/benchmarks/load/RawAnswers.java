@@ -34,11 +34,29 @@ final class RawAnswers {
         }
       };
 
+  private static final Marshaller<byte[]> DISCARD =
+      new Marshaller<>() {
+        @Override
+        public InputStream stream(byte[] message) {
+          return BYTES.stream(message);
+        }
+
+        @Override
+        public byte[] parse(InputStream message) {
+          return new byte[0];
+        }
+      };
+
   private RawAnswers() {}
 
   /// Returns the method, with answers as bytes.
   static <Q> MethodDescriptor<Q, byte[]> of(MethodDescriptor<Q, ?> method) {
     return method.toBuilder(method.getRequestMarshaller(), BYTES).build();
+  }
+
+  /// Returns the method, with responses that are received in full but never copied to the heap.
+  static <Q> MethodDescriptor<Q, byte[]> discarded(MethodDescriptor<Q, ?> method) {
+    return method.toBuilder(method.getRequestMarshaller(), DISCARD).build();
   }
 
   /// The revision in the header of an answer, or 0 if there is none.

@@ -1,0 +1,99 @@
+package io.kvorum.benchmarks.compare;
+
+import io.kvorum.benchmarks.cluster.GroupMember;
+import io.kvorum.benchmarks.cluster.MemberGroup;
+import io.kvorum.benchmarks.load.Access;
+import io.kvorum.benchmarks.load.GreedyClient;
+import io.kvorum.benchmarks.load.GreedyLoad;
+import io.kvorum.benchmarks.load.LatencyProbe;
+import io.kvorum.benchmarks.load.LoadResult.Second;
+import io.kvorum.benchmarks.load.ProcessCost;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/// Measures the median latency of a well-behaved client beside a greedy one. Auth is enabled, and
+/// the two are different users.
+///
+/// @param load what the greedy client does; empty for the baseline without it
+record NeighborCase(GreedyClient greedy, Optional<GreedyLoad> load) implements Case {
+  private static final int PER_SECOND = 20;
+  private static final int WARM_UP_PER_SECOND = 2_000;
+  private static final int TARGET_MILLIS = 25;
+  private static final Duration RAMP_UP = Duration.ofSeconds(1);
+
+  private static final Duration IDLE_WINDOW = Duration.ofMillis(250);
+  private static final double IDLE_CPU_SECONDS = 0.035;
+  private static final Duration IDLE_TIMEOUT = Duration.ofMinutes(5);
+
+  @Override
+  public String name() {
+    return load.map(greedyLoad -> "beside " + greedyLoad.description()).orElse("alone");
+  }
+
+  @Override
+  public List<Bar> bars() {
+    return List.of(
+        Bar.atMostEtcdOr(Figure.LIST, TARGET_MILLIS), Bar.atMost(Figure.KEEP_ALIVE, TARGET_MILLIS));
+  }
+
+  /// Warms up only the measured requests, because a single greedy request can take many seconds.
+  @Override
+  public List<Second> warm(MemberGroup group, Duration time) throws InterruptedException {
+    try (LoggedInUser user = new LoggedInUser(group.member(0));
+        LatencyProbe probe = probe(group.member(0), user)) {
+      var _ = probe.run(WARM_UP_PER_SECOND, time);
+    }
+    return List.of();
+  }
+
+  @Override
+  public Map<Figure, Double> measure(MemberGroup group, Duration time)
+      throws IOException, InterruptedException {
+    GroupMember member = group.member(0);
+    Map<Figure, Double> figures = new EnumMap<>(Figure.class);
+    try (LoggedInUser user = new LoggedInUser(member);
+        LatencyProbe probe = probe(member, user)) {
+      if (load.isPresent()) {
+        String token = user.neighborToken();
+        awaitIdle(member);
+        greedy.start(load.get(), member.endpoint(), token);
+        Thread.sleep(RAMP_UP);
+      }
+      LatencyProbe.Result latencies = probe.run(PER_SECOND, time);
+      figures.put(Figure.LIST, latencies.lists().median());
+      figures.put(Figure.KEEP_ALIVE, latencies.keepAlives().median());
+      figures.put(Figure.FAILED_LISTS, latencies.lists().failedPercent());
+      figures.put(Figure.FAILED_KEEP_ALIVES, latencies.keepAlives().failedPercent());
+      if (load.isPresent()) {
+        GreedyClient.Result achieved = greedy.stop();
+        figures.put(Figure.GREEDY_THROUGHPUT, achieved.operationsPerSecond());
+        figures.put(Figure.GREEDY_ERRORS, (double) achieved.errors());
+        probe.awaitWritable(IDLE_TIMEOUT);
+      }
+      awaitIdle(member);
+    }
+    return figures;
+  }
+
+  private static LatencyProbe probe(GroupMember member, LoggedInUser user) {
+    return new LatencyProbe(member.endpoint(), Access.ofUser(user.token()), GreedyLoad.KEYS);
+  }
+
+  /// Waits until the server has finished its background work. In particular, it may keep working on
+  /// requests that have timed out, which would take CPU time from the other server's round.
+  private static void awaitIdle(GroupMember member) throws IOException, InterruptedException {
+    long deadline = System.nanoTime() + IDLE_TIMEOUT.toNanos();
+    while (System.nanoTime() - deadline < 0) {
+      double before = ProcessCost.of(member.running().pid()).cpuSeconds();
+      Thread.sleep(IDLE_WINDOW);
+      if (ProcessCost.of(member.running().pid()).cpuSeconds() - before < IDLE_CPU_SECONDS) {
+        return;
+      }
+    }
+    throw new IOException("the server is still busy long after its clients have stopped");
+  }
+}

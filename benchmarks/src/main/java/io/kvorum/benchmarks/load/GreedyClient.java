@@ -1,0 +1,99 @@
+package io.kvorum.benchmarks.load;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.io.Writer;
+import java.nio.file.Path;
+import java.util.List;
+
+/// Runs one [GreedyLoad] at a time, on one connection, in a child JVM. The caller therefore shares
+/// no threads and no garbage collector with the load. The child serves all rounds, so that its code
+/// is compiled only once, and exits with its parent. Not thread-safe.
+public final class GreedyClient {
+  private final Writer commands;
+  private final BufferedReader replies;
+
+  /// What a load achieved from its start until its last response.
+  public record Result(double operationsPerSecond, long errors) {}
+
+  public GreedyClient() throws IOException {
+    Process child =
+        new ProcessBuilder(
+                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                "-XX:+UseSerialGC",
+                "-Xms512m",
+                "-XX:MaxDirectMemorySize=4g", // gRPC buffers every response until it is complete
+                "-Dslf4j.internal.verbosity=ERROR",
+                "--enable-native-access=ALL-UNNAMED",
+                "--sun-misc-unsafe-memory-access=allow",
+                "-cp",
+                System.getProperty("java.class.path"),
+                GreedyClient.class.getName())
+            .redirectError(ProcessBuilder.Redirect.INHERIT)
+            .start();
+    commands = child.outputWriter(UTF_8);
+    replies = child.inputReader(UTF_8);
+  }
+
+  /// Starts the load, and returns once it is running.
+  public void start(GreedyLoad load, String endpoint, String token) throws IOException {
+    var _ = send(load + " " + endpoint + " " + token);
+  }
+
+  /// Stops the load, and waits for the requests in flight.
+  public Result stop() throws IOException {
+    String[] figures = send("stop").split(" ", -1);
+    return new Result(Double.parseDouble(figures[0]), Long.parseLong(figures[1]));
+  }
+
+  private String send(String command) throws IOException {
+    commands.write(command + "\n");
+    commands.flush();
+    String reply = replies.readLine();
+    if (reply == null) {
+      throw new IOException("the greedy client has exited");
+    }
+    return reply;
+  }
+
+  /// The child: replies with one line to each command, until its standard input is closed.
+  public static void main(String[] arguments) {
+    BufferedReader commands = new BufferedReader(new InputStreamReader(System.in, UTF_8));
+    int status = 1;
+    try {
+      for (String line = commands.readLine(); line != null; line = commands.readLine()) {
+        String[] words = line.split(" ", -1);
+        GreedyLoad load = GreedyLoad.valueOf(words[0]);
+        LoadPlan plan = LoadPlan.closed(List.of(words[1]), 1, load.inFlight());
+        run(plan.with(Access.ofUser(words[2])), load.workload(), commands);
+      }
+      status = 0;
+    } catch (IOException | InterruptedException | RuntimeException e) {
+      System.err.println("greedy client: " + e);
+    } finally {
+      System.exit(status); // the event loops would keep the JVM alive
+    }
+  }
+
+  private static void run(LoadPlan plan, Workload workload, BufferedReader commands)
+      throws IOException, InterruptedException {
+    try (LoadGenerator generator = new LoadGenerator(plan, Progress.none())) {
+      LoadGenerator.Running running = generator.start(workload);
+      long startNanos = System.nanoTime();
+      System.out.println("started");
+      if (commands.readLine() == null) {
+        return;
+      }
+      long unfinished = running.stop();
+      double seconds = (System.nanoTime() - startNanos) / 1e9;
+      Tally tally = generator.tallyAt(System.nanoTime());
+      if (tally.failed() + unfinished > 0) {
+        System.err.printf("greedy client: %s, %d unfinished%n", tally.failures(), unfinished);
+      }
+      System.out.println(tally.operations() / seconds + " " + (tally.failed() + unfinished));
+    }
+  }
+}

@@ -1,0 +1,168 @@
+package io.kvorum.benchmarks.load;
+
+import com.google.protobuf.ByteString;
+import io.grpc.ManagedChannel;
+import io.grpc.StatusRuntimeException;
+import io.grpc.netty.NettyChannelBuilder;
+import io.grpc.stub.StreamObserver;
+import io.kvorum.benchmarks.Median;
+import io.kvorum.proto.etcd.KVGrpc;
+import io.kvorum.proto.etcd.LeaseGrantRequest;
+import io.kvorum.proto.etcd.LeaseGrpc;
+import io.kvorum.proto.etcd.LeaseKeepAliveRequest;
+import io.kvorum.proto.etcd.LeaseKeepAliveResponse;
+import io.kvorum.proto.etcd.PutRequest;
+import io.kvorum.proto.etcd.RangeRequest;
+import io.kvorum.proto.etcd.RangeResponse;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+
+/// A well-behaved client that lists 50 keys and renews a lease, each at a fixed rate.
+///
+/// It is an open loop: every request is a call of its own that is sent on schedule, whatever
+/// happened to earlier ones, and its latency counts from the scheduled time. Unlike in
+/// [LoadGenerator], every request yields a sample. One that fails or times out counts as infinitely
+/// slow, so a server cannot improve its median by rejecting or starving requests.
+public final class LatencyProbe implements AutoCloseable {
+  private static final int LISTED_KEYS = 50;
+  private static final Duration TIMEOUT = Duration.ofSeconds(5); // etcdctl's default
+  private static final Duration SETUP_TIMEOUT = Duration.ofMinutes(1);
+  private static final Duration RETRY_DELAY = Duration.ofMillis(100);
+  private static final Duration LEASE_TTL = Duration.ofHours(1);
+  private static final ByteString LEASED_KEY = ByteString.copyFromUtf8("/leader");
+
+  private final ManagedChannel channel;
+  private final RangeRequest list;
+  private final LeaseKeepAliveRequest keepAlive;
+
+  /// The latencies of one kind of request, in milliseconds.
+  public record Samples(List<Double> millis) {
+    /// Infinite if at least half of the requests failed.
+    public double median() {
+      return Median.of(millis);
+    }
+
+    public double failedPercent() {
+      return 100.0 * millis.stream().filter(sample -> sample.isInfinite()).count() / millis.size();
+    }
+  }
+
+  public record Result(Samples lists, Samples keepAlives) {}
+
+  /// Connects, and grants the lease. It gets a key, because renewing a lease requires permission
+  /// for its keys, and that check is part of the cost.
+  ///
+  /// @param keys the keys whose first 50 are listed; they must exist
+  public LatencyProbe(String endpoint, Access access, Keys keys) {
+    NettyChannelBuilder builder = NettyChannelBuilder.forTarget(endpoint);
+    access.prepare(builder);
+    channel = builder.directExecutor().disableRetry().build();
+    list =
+        RangeRequest.newBuilder().setKey(keys.first()).setRangeEnd(keys.key(LISTED_KEYS)).build();
+    long lease =
+        LeaseGrpc.newBlockingStub(channel)
+            .withDeadlineAfter(SETUP_TIMEOUT)
+            .leaseGrant(LeaseGrantRequest.newBuilder().setTTL(LEASE_TTL.toSeconds()).build())
+            .getID();
+    keepAlive = LeaseKeepAliveRequest.newBuilder().setID(lease).build();
+    putLeasedKey();
+  }
+
+  private void putLeasedKey() {
+    var _ =
+        KVGrpc.newBlockingStub(channel)
+            .withDeadlineAfter(SETUP_TIMEOUT)
+            .put(PutRequest.newBuilder().setKey(LEASED_KEY).setLease(keepAlive.getID()).build());
+  }
+
+  /// Retries a put until it succeeds, which shows that the server has applied all earlier writes.
+  public void awaitWritable(Duration timeout) throws InterruptedException {
+    long deadline = System.nanoTime() + timeout.toNanos();
+    while (true) {
+      try {
+        putLeasedKey();
+        return;
+      } catch (StatusRuntimeException e) {
+        if (System.nanoTime() - deadline > 0) {
+          throw e;
+        }
+        Thread.sleep(RETRY_DELAY);
+      }
+    }
+  }
+
+  /// Sends lists and keep-alives alternately, and waits until each has a response or has timed out.
+  ///
+  /// @param perSecond the rate of each of the two kinds
+  public Result run(int perSecond, Duration time) throws InterruptedException {
+    long intervalNanos = TimeUnit.SECONDS.toNanos(1) / perSecond;
+    List<CompletableFuture<Double>> lists = new ArrayList<>();
+    List<CompletableFuture<Double>> keepAlives = new ArrayList<>();
+    long startNanos = System.nanoTime();
+    for (long offset = 0; offset < time.toNanos(); offset += intervalNanos) {
+      lists.add(listAt(startNanos + offset));
+      keepAlives.add(keepAliveAt(startNanos + offset + intervalNanos / 2));
+    }
+    return new Result(await(lists), await(keepAlives));
+  }
+
+  private CompletableFuture<Double> listAt(long dueNanos) throws InterruptedException {
+    TimeUnit.NANOSECONDS.sleep(dueNanos - System.nanoTime());
+    Timer<RangeResponse> timer =
+        new Timer<>(dueNanos, response -> response.getKvsCount() == LISTED_KEYS);
+    KVGrpc.newStub(channel).withDeadlineAfter(TIMEOUT).range(list, timer);
+    return timer.millis;
+  }
+
+  private CompletableFuture<Double> keepAliveAt(long dueNanos) throws InterruptedException {
+    TimeUnit.NANOSECONDS.sleep(dueNanos - System.nanoTime());
+    Timer<LeaseKeepAliveResponse> timer = new Timer<>(dueNanos, response -> response.getTTL() > 0);
+    StreamObserver<LeaseKeepAliveRequest> stream =
+        LeaseGrpc.newStub(channel).withDeadlineAfter(TIMEOUT).leaseKeepAlive(timer);
+    stream.onNext(keepAlive);
+    stream.onCompleted();
+    return timer.millis;
+  }
+
+  private static Samples await(List<CompletableFuture<Double>> calls) {
+    return new Samples(calls.stream().map(CompletableFuture::join).toList());
+  }
+
+  @Override
+  public void close() {
+    channel.shutdownNow();
+  }
+
+  /// Times one call, up to its first response.
+  private static final class Timer<R> implements StreamObserver<R> {
+    private final CompletableFuture<Double> millis = new CompletableFuture<>();
+    private final long dueNanos;
+    private final Predicate<R> isCorrect;
+
+    Timer(long dueNanos, Predicate<R> isCorrect) {
+      this.dueNanos = dueNanos;
+      this.isCorrect = isCorrect;
+    }
+
+    @Override
+    public void onNext(R response) {
+      if (isCorrect.test(response)) {
+        millis.complete((System.nanoTime() - dueNanos) / 1e6);
+      }
+    }
+
+    @Override
+    public void onError(Throwable failure) {
+      onCompleted();
+    }
+
+    @Override
+    public void onCompleted() {
+      millis.complete(Double.POSITIVE_INFINITY); // no effect after a correct response
+    }
+  }
+}
