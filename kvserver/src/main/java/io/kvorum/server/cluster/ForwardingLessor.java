@@ -31,8 +31,8 @@ import java.util.function.Supplier;
 ///           parked ----------------------+
 /// ```
 ///
-/// The leader may get the same request twice, which does no harm. Each request is sent to only one
-/// member at a time.
+/// The leader may get the same request twice, which does no harm. A request does not wait for a
+/// deposed leader, whose disk may be stalled: it is retried as soon as a successor is known.
 ///
 /// Safe for any thread. Once a request has been started, only its event loop works on it.
 public final class ForwardingLessor implements Lessor, AutoCloseable {
@@ -150,11 +150,12 @@ public final class ForwardingLessor implements Lessor, AutoCloseable {
   /// Asks again for parked requests, and fails those that have reached the request timeout. Called
   /// a few times per second.
   public void tick(long nowNanos) {
+    RaftStatus now = status.get();
     LoopTasks tasks = new LoopTasks();
     for (Request<?> request : open) {
       if (nowNanos - request.startedNanos >= limits.requestTimeout().toNanos()) {
         tasks.add(request.loop, request::expire);
-      } else if (request.isParked) {
+      } else if (request.needsAttempt(now)) {
         tasks.add(request.loop, request::ask);
       }
     }
@@ -174,7 +175,8 @@ public final class ForwardingLessor implements Lessor, AutoCloseable {
   private final class Request<T> implements Callback<T> {
     final Executor loop;
     final long startedNanos = nanoClock.getAsLong();
-    volatile boolean isParked = true;
+    private volatile boolean isParked = true;
+    private volatile long attemptTerm;
     private final Callback<T> callback;
     private final Consumer<Request<T>> askHere;
     private final BiConsumer<MemberId, Request<T>> askPeer;
@@ -191,12 +193,17 @@ public final class ForwardingLessor implements Lessor, AutoCloseable {
       this.askPeer = askPeer;
     }
 
+    boolean needsAttempt(RaftStatus now) {
+      return isParked || (now.term() > attemptTerm && now.leader().isPresent());
+    }
+
     void ask() {
-      if (isDone || !isParked) {
+      RaftStatus now = status.get();
+      if (isDone || !needsAttempt(now)) {
         return;
       }
+      attemptTerm = now.term();
       isParked = false;
-      RaftStatus now = status.get();
       if (now.role() == RoleKind.LEADER) {
         askHere.accept(this);
       } else {

@@ -138,6 +138,34 @@ class ForwardingLessorTest {
   }
 
   @Test
+  void leaderNeverResponds_successorElected_keepAliveIsRetriedAtOnce() {
+    keepAlive(LEASE_7);
+
+    one.status.follow(THREE, 4);
+    three.status.lead(4);
+    tick(TICK);
+    tick(TICK);
+
+    assertThat(three.member.keepAlives).hasSize(1);
+    three.answer(renewed(60));
+    assertThat(keptAlive.all).containsExactly(renewed(60));
+  }
+
+  @Test
+  void keepAliveStuckAtThisLeader_successorElected_isForwardedAndCompletesOnce() {
+    one.status.lead(4);
+    keepAlive(LEASE_7);
+
+    one.status.follow(THREE, 5);
+    three.status.lead(5);
+    tick(TICK);
+    three.answer(renewed(60));
+    one.answer(renewed(30));
+
+    assertThat(keptAlive.all).containsExactly(renewed(60));
+  }
+
+  @Test
   void memberAskedIsNoLeaderAnyMore_keepAliveIsAskedOfTheNextOne() {
     two.status.follow(THREE, 4);
     three.status.lead(4);
