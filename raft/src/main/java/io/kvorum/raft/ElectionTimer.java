@@ -11,6 +11,7 @@ final class ElectionTimer {
   private final RandomGenerator random;
   private int timeoutTicks;
   private int elapsedTicks;
+  private int postponedTicks;
   private boolean isHastened;
 
   private ElectionTimer(RaftOptions.Election options, RandomGenerator random, int elapsedTicks) {
@@ -31,15 +32,23 @@ final class ElectionTimer {
   /// A timer with a new timeout that keeps the elapsed ticks: a message with a new term does not
   /// show that a leader is alive (etcd#17455).
   ElectionTimer redrawn() {
-    return new ElectionTimer(options, random, elapsedTicks);
+    ElectionTimer next = new ElectionTimer(options, random, elapsedTicks);
+    next.postponedTicks = postponedTicks;
+    return next;
   }
 
   void tick() {
     elapsedTicks++;
   }
 
+  /// Delays the campaign by one tick, but not the moment when the leader counts as lost.
+  void postpone() {
+    postponedTicks++;
+  }
+
   void reset() {
     elapsedTicks = 0;
+    postponedTicks = 0;
     if (isHastened) {
       isHastened = false;
       redraw();
@@ -58,7 +67,7 @@ final class ElectionTimer {
   }
 
   boolean isDue() {
-    return elapsedTicks >= timeoutTicks;
+    return elapsedTicks - postponedTicks >= timeoutTicks;
   }
 
   /// Whether a leader was heard from so recently that no other member should campaign (raft-E7).

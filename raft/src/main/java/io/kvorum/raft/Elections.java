@@ -46,7 +46,9 @@ final class Elections {
       }
       case Electable waiting -> {
         waiting.timer().tick();
-        if (waiting.timer().isDue() && mayCampaign()) {
+        if (state.disk().isStalledOnWrite()) {
+          waiting.timer().postpone(); // raft-H4
+        } else if (waiting.timer().isDue() && mayCampaign()) {
           campaign();
         }
       }
@@ -110,11 +112,12 @@ final class Elections {
   }
 
   /// The leader transfers its leadership to this member; `leaderLast` was its last entry then
-  /// (raft-L5).
+  /// (raft-L5). A member with a stalled disk declines (raft-H5).
   void timeoutNow(MemberId leader, EntryId leaderLast) {
     if (role instanceof Follower follower
         && follower.leader().filter(known -> !known.equals(leader)).isEmpty()
         && leaderLast.equals(state.log().last())
+        && !state.disk().isStalled()
         && mayCampaign()) {
       askForVotes(Cause.TRANSFER);
     }

@@ -24,6 +24,7 @@ final class FollowerProgress {
   private record InFlight(long lastIndex, long bytes) {}
 
   private final RaftOptions.Replication limits;
+  private final FollowerDisk disk;
   private final Deque<InFlight> inFlight = new ArrayDeque<>();
   private Mode mode = Mode.PROBE;
   private long matchIndex;
@@ -38,8 +39,9 @@ final class FollowerProgress {
   private long readingFrom;
   private boolean isRecentlyActive;
 
-  FollowerProgress(RaftOptions.Replication limits, long nextIndex) {
-    this.limits = limits;
+  FollowerProgress(RaftOptions options, long nextIndex) {
+    this.limits = options.replication();
+    this.disk = new FollowerDisk(options.election());
     this.nextIndex = nextIndex;
     this.isRecentlyActive = true;
   }
@@ -47,7 +49,17 @@ final class FollowerProgress {
   /// An immutable copy of this progress.
   PeerProgress view() {
     return new PeerProgress(
-        mode, matchIndex, nextIndex, inFlight.size(), isPaused(), isRecentlyActive);
+        mode,
+        matchIndex,
+        nextIndex,
+        inFlight.size(),
+        isPaused(),
+        isRecentlyActive,
+        disk.isStalled());
+  }
+
+  FollowerDisk disk() {
+    return disk;
   }
 
   long matchIndex() {
@@ -216,10 +228,13 @@ final class FollowerProgress {
     }
   }
 
+  void roundConfirmed(long readRound) {
+    confirmedRound = Math.max(confirmedRound, readRound);
+  }
+
   /// The member answered a heartbeat. Appends sent before it have arrived or are lost (raft-R2,
   /// raft-R3).
-  void heartbeatAnswered(long readRound) {
-    confirmedRound = Math.max(confirmedRound, readRound);
+  void heartbeatAnswered() {
     isProbeSent = false;
     isExtraAppendAllowed = isWindowFull();
   }

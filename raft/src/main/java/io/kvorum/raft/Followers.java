@@ -6,6 +6,7 @@ import io.kvorum.raft.RaftMessage.AppendReply.Conflict;
 import io.kvorum.raft.RaftMessage.AppendReply.Matched;
 import io.kvorum.raft.RaftMessage.AppendReply.Outdated;
 import io.kvorum.raft.RaftMessage.Heartbeat;
+import io.kvorum.raft.RaftMessage.HeartbeatReply;
 import io.kvorum.raft.RaftMessage.SnapshotOffer;
 import io.kvorum.raft.Ready.LogRead;
 import io.kvorum.raft.Ready.SnapshotWanted;
@@ -15,6 +16,7 @@ import java.util.List;
 import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 
 /// The leader's side of replication: knows the progress of every other member, and sends the
 /// appends and heartbeats (Raft §5.3).
@@ -39,8 +41,7 @@ final class Followers {
     for (MemberId member : members) {
       if (!member.equals(state.self())) {
         progress.computeIfAbsent(
-            member,
-            _ -> new FollowerProgress(state.options().replication(), state.log().lastIndex() + 1));
+            member, _ -> new FollowerProgress(state.options(), state.log().lastIndex() + 1));
       }
     }
   }
@@ -70,6 +71,14 @@ final class Followers {
     }
     FollowerProgress known = progress.get(member);
     return known == null ? 0 : known.confirmedRound();
+  }
+
+  void tick() {
+    progress.values().forEach(known -> known.disk().tick());
+  }
+
+  boolean isDiskStalled(MemberId member) {
+    return of(member).filter(known -> known.disk().isStalled()).isPresent();
   }
 
   /// Whether the leader has heard from a quorum since the last call (raft-E8).
@@ -124,8 +133,13 @@ final class Followers {
 
   /// Processes a heartbeat reply. A member that lags gets one more append, because earlier ones may
   /// be lost (raft-R2, raft-R3, raft-R5).
-  void heartbeatAnswered(MemberId member, FollowerProgress known, long readRound) {
-    known.heartbeatAnswered(readRound);
+  void heartbeatAnswered(MemberId member, FollowerProgress known, HeartbeatReply reply) {
+    known.roundConfirmed(reply.readRound());
+    known.disk().reported(reply.diskLatencyTicks());
+    if (!known.disk().tryRetransmit()) {
+      return;
+    }
+    known.heartbeatAnswered();
     if (known.needsAppend(state.log().lastIndex()) && !known.isPaused()) {
       append(member, known);
     }
@@ -164,10 +178,28 @@ final class Followers {
     }
   }
 
-  /// The voter with the highest match index.
+  /// The voter with the highest match index among those whose disk is not stalled.
   Optional<MemberId> mostAdvancedVoter() {
+    return mostAdvancedVoter(member -> !isDiskStalled(member));
+  }
+
+  /// The voter that should take over from this leader, whose disk is stalled (raft-H3).
+  ///
+  /// There is one only if healthy members form a quorum without the leader, because a vote needs a
+  /// disk. A member is healthy if its latency is below `limitTicks` and it has synced an entry that
+  /// the leader has yet to apply. An idle member reports no latency even if its disk hangs.
+  Optional<MemberId> healthySuccessor(long limitTicks) {
+    Predicate<MemberId> isHealthy =
+        member ->
+            of(member).filter(known -> known.disk().isFasterThan(limitTicks)).isPresent()
+                && matchIndex(member) > state.commits().applied();
+    return state.quorum().isReachedBy(isHealthy) ? mostAdvancedVoter(isHealthy) : Optional.empty();
+  }
+
+  private Optional<MemberId> mostAdvancedVoter(Predicate<MemberId> isEligible) {
     return progress.keySet().stream()
         .filter(state.configuration()::isVoter)
+        .filter(isEligible)
         .max(Comparator.comparingLong(this::matchIndex));
   }
 

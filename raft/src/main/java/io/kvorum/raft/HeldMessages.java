@@ -14,6 +14,10 @@ import java.util.function.Consumer;
 /// that overwrites it. What is durable when a message leaves is therefore never older than what the
 /// message says.
 final class HeldMessages {
+  /// Only a stalled disk reaches this limit. The oldest message is then dropped, which is as safe
+  /// as losing it in the network (raft-H6).
+  static final int MAX_MESSAGES = 4096;
+
   private static final long NOT_YET_WRITTEN = Long.MAX_VALUE;
 
   private static final class Held {
@@ -32,12 +36,19 @@ final class HeldMessages {
 
   /// Holds `envelope` until the next command that contains the log up to `index` completes.
   void holdUntilWritten(Envelope envelope, long index) {
-    held.addLast(new Held(envelope, index, NOT_YET_WRITTEN));
+    add(new Held(envelope, index, NOT_YET_WRITTEN));
   }
 
   /// Holds `envelope` until the outstanding command `sequence` completes.
   void holdUntilCompleted(Envelope envelope, long sequence) {
-    held.addLast(new Held(envelope, 0, sequence));
+    add(new Held(envelope, 0, sequence));
+  }
+
+  private void add(Held message) {
+    if (held.size() == MAX_MESSAGES) {
+      held.removeFirst();
+    }
+    held.addLast(message);
   }
 
   /// The log was truncated and ends with `index` now.

@@ -39,6 +39,12 @@ public sealed interface Input {
   /// prefix up to there, except for the tail that it keeps for slow followers (raft-S10).
   record StateDurable(long index) implements Input {}
 
+  /// A write to the state store is blocked, so nothing is applied until [StateStoreResumed]. A
+  /// command that merely takes long to compute does not count (raft-H1).
+  record StateStoreBlocked() implements Input {}
+
+  record StateStoreResumed() implements Input {}
+
   /// Asks to transfer the leadership to `target`. An impossible transfer is refused. Otherwise a
   /// change of the role shows that the transfer succeeded; if none comes within an election
   /// timeout, it has failed (raft-L4).

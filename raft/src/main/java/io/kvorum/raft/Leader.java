@@ -2,6 +2,7 @@ package io.kvorum.raft;
 
 import com.google.protobuf.ByteString;
 import io.kvorum.raft.RaftMessage.AppendReply;
+import io.kvorum.raft.RaftMessage.HeartbeatReply;
 import io.kvorum.raft.RaftMessage.ReadIndexRefused;
 import io.kvorum.raft.RaftMessage.ReadIndexReply;
 import io.kvorum.raft.RaftMessage.TimeoutNow;
@@ -67,6 +68,7 @@ final class Leader implements Role {
       heartbeatElapsedTicks = 0;
       followers.heartbeat(reads.lastRound());
     }
+    followers.tick();
     transfer.tick();
     leaveJointIfDue();
     return true;
@@ -169,11 +171,11 @@ final class Leader implements Role {
     }
   }
 
-  void heartbeatAnswered(MemberId from, long readRound) {
+  void heartbeatAnswered(MemberId from, HeartbeatReply reply) {
     Optional<FollowerProgress> known = followers.of(from);
     if (known.isPresent()) {
       known.get().markActive();
-      followers.heartbeatAnswered(from, known.get(), readRound);
+      followers.heartbeatAnswered(from, known.get(), reply);
     }
   }
 

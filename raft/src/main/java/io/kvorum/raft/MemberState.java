@@ -14,6 +14,7 @@ final class MemberState {
   private final RaftOptions options;
   private final LogView log;
   private final WriteLedger writes;
+  private final DiskLatency disk;
   private final CommitCursor commits;
   private final HeldMessages held = new HeldMessages();
   private final Effects effects = new Effects();
@@ -29,6 +30,7 @@ final class MemberState {
     long committed = start.commitIndex(log);
     this.ballot = start.hardState().ballot();
     this.writes = new WriteLedger(log, ballot, committed, options.limits());
+    this.disk = new DiskLatency(options.election(), writes);
     this.commits = new CommitCursor(log, options.limits(), committed, start.applied().index());
     this.configuration = start.configuration();
     this.configurationIndex = start.applied().index();
@@ -49,6 +51,10 @@ final class MemberState {
 
   WriteLedger writes() {
     return writes;
+  }
+
+  DiskLatency disk() {
+    return disk;
   }
 
   CommitCursor commits() {

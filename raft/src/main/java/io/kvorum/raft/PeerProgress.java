@@ -7,13 +7,15 @@ package io.kvorum.raft;
 /// @param inFlight number of appends that were sent and not answered
 /// @param isPaused whether the leader must wait for a reply before it sends more
 /// @param isRecentlyActive whether the leader has heard from the member since its last quorum check
+/// @param isDiskStalled whether the member has reported a stalled disk (raft-H1)
 public record PeerProgress(
     Mode mode,
     long matchIndex,
     long nextIndex,
     int inFlight,
     boolean isPaused,
-    boolean isRecentlyActive) {
+    boolean isRecentlyActive,
+    boolean isDiskStalled) {
   /// How the leader sends appends (raft-R1 to raft-R4).
   public enum Mode {
     /// The leader looks for the last entry that both logs contain; at most one append is in flight.

@@ -14,7 +14,8 @@ public enum ProposalRefusal {
   CHANGE_ILLEGAL,
   /// The leader is transferring its leadership (raft-L2).
   TRANSFERRING,
-  /// The target of a transfer has to be a voter other than the leader (raft-L1).
+  /// The target of a transfer has to be a voter other than the leader (raft-L1), and its disk must
+  /// not be stalled (raft-H5).
   TRANSFER_TARGET,
   /// The member is shutting down.
   STOPPED

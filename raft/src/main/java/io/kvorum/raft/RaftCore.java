@@ -64,7 +64,10 @@ public final class RaftCore {
   /// Processes one input.
   public void step(Input input) {
     switch (input) {
-      case Input.Tick() -> elections.tick();
+      case Input.Tick() -> {
+        state.disk().tick();
+        elections.tick();
+      }
       case Input.Received(var envelope) -> receive(envelope);
       case Input.Propose(var token, var payload) -> propose(token, payload);
       case Input.ProposeChange change -> proposeChange(change);
@@ -74,6 +77,8 @@ public final class RaftCore {
       case Input.ConfigurationApplied(var index, var configuration) ->
           configurationApplied(index, configuration);
       case Input.StateDurable(var index) -> prefixDrop.stateDurable(index);
+      case Input.StateStoreBlocked() -> state.disk().stateStoreBlocked();
+      case Input.StateStoreResumed() -> state.disk().stateStoreResumed();
       case Input.TransferLeadership(var token, var target) ->
           transfer(target).ifPresent(why -> state.effects().refuse(token, why));
       case Input.SnapshotReady ready -> {
@@ -138,6 +143,12 @@ public final class RaftCore {
     return state.commits().applied();
   }
 
+  /// How long this member waits for its disk. From an election timeout on, the disk is stalled
+  /// (raft-H1).
+  public long diskLatencyTicks() {
+    return state.disk().latencyTicks();
+  }
+
   /// The replication progress of every other member; empty unless this member leads.
   public NavigableMap<MemberId, PeerProgress> progress() {
     return elections.role() instanceof Leader leader ? leader.progress() : new TreeMap<>();
@@ -191,9 +202,9 @@ public final class RaftCore {
           leader.appendAnswered(from, reply);
         }
       }
-      case HeartbeatReply(var readRound) -> {
+      case HeartbeatReply reply -> {
         if (elections.role() instanceof Leader leader) {
-          leader.heartbeatAnswered(from, readRound);
+          leader.heartbeatAnswered(from, reply);
         }
       }
       case PreVoteRequest request -> elections.preVoteAsked(from, term, request);
@@ -231,7 +242,7 @@ public final class RaftCore {
               .ifPresent(reply -> state.sendWhenDurable(from, reply));
       case Heartbeat(var commitIndex, var readRound) -> {
         state.commits().commitTo(commitIndex);
-        state.send(from, new HeartbeatReply(readRound));
+        state.send(from, new HeartbeatReply(readRound, diskLatencyTicks()));
       }
       case SnapshotOffer(var snapshot) ->
           state.sendWhenDurable(from, snapshotInstall.accept(snapshot));
@@ -306,6 +317,7 @@ public final class RaftCore {
   }
 
   private void persisted(long sequence) {
+    state.disk().logWriteCompleted();
     state.writes().completed(sequence);
     prefixDrop.persisted(sequence);
     snapshotInstall.persisted(sequence);

@@ -24,7 +24,10 @@ public sealed interface RaftMessage {
   /// @param readRound the newest read round, which a reply confirms (raft-RI2)
   record Heartbeat(long commitIndex, long readRound) implements FromLeader {}
 
-  record HeartbeatReply(long readRound) implements RaftMessage {}
+  /// Confirms a read round, and reports the health of the sender's disk.
+  ///
+  /// @param diskLatencyTicks how long the sender waits for its disk (raft-H1)
+  record HeartbeatReply(long readRound, long diskLatencyTicks) implements RaftMessage {}
 
   /// Tells the receiver to replace its log by a snapshot. The files of the snapshot travel on a
   /// connection of their own; they are complete and durable before the core sees this message

@@ -33,6 +33,7 @@ final class WriteLedger {
   private long durableIndex;
   private long writtenCommit;
   private long durableCommit;
+  private boolean isProbeRequested;
   // Null unless a marker waits to be written, which happens once per flush of the state store.
   private @Nullable SnapshotMarker marker;
 
@@ -80,6 +81,15 @@ final class WriteLedger {
     return outstanding.isEmpty() && !isDirty(ballot);
   }
 
+  boolean hasOutstanding() {
+    return !outstanding.isEmpty();
+  }
+
+  /// Forces a command even if there is nothing new to write, to measure the disk (raft-H2).
+  void requestProbe() {
+    isProbeRequested = true;
+  }
+
   /// Adds `newMarker` to the next command, and returns the sequence of that command.
   long mark(SnapshotMarker newMarker) {
     marker = newMarker;
@@ -111,9 +121,11 @@ final class WriteLedger {
   /// alone is written only if a membership change waits for it (decision 21).
   Optional<Persist> next(Ballot ballot, long commitIndex) {
     boolean isChangeWaiting = log.lastConfigurationUpTo(commitIndex) > writtenCommit;
-    if (!(isDirty(ballot) || isChangeWaiting) || outstanding.size() >= limits.outstandingWrites()) {
+    boolean isNeeded = isDirty(ballot) || isChangeWaiting || isProbeRequested;
+    if (!isNeeded || outstanding.size() >= limits.outstandingWrites()) {
       return Optional.empty();
     }
+    isProbeRequested = false;
     var entries = log.slice(writtenIndex + 1, log.lastIndex() + 1, limits.writeBytes());
     lastSequence++;
     writtenIndex += entries.size();

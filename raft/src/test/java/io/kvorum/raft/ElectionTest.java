@@ -194,7 +194,7 @@ class ElectionTest {
 
     for (int i = 0; i < 5 * ELECTION_TICKS; i++) {
       tick(1);
-      receive(SECOND, 2, new HeartbeatReply(0));
+      receive(SECOND, 2, new HeartbeatReply(0, 0));
     }
 
     assertThat(member.isLeader()).isTrue();
@@ -208,7 +208,7 @@ class ElectionTest {
     List<Envelope> asked = member.takeSent();
     member.step(new Input.ReadIndex(42));
 
-    receive(SECOND, 2, new HeartbeatReply(1));
+    receive(SECOND, 2, new HeartbeatReply(1, 0));
 
     assertThat(asked).contains(new Envelope(SELF, SECOND, 2, new Heartbeat(2, 1)));
     assertThat(member.reads).containsExactly(new Confirmed(41, 2));

@@ -46,6 +46,20 @@ class FollowerLogTest {
     assertThat(follower.core().commitIndex()).isEqualTo(5);
   }
 
+  /// raft-H6
+  @Test
+  void stalledDisk_appendsKeepArriving_holdsOnlyTheNewestReplies() {
+    append(5, new AppendEntries(new EntryId(5, 5), List.of(entry(5, 6)), 5));
+    for (int i = 0; i < HeldMessages.MAX_MESSAGES; i++) {
+      append(5, new AppendEntries(new EntryId(5, 6), List.of(), 5));
+    }
+    append(5, new AppendEntries(new EntryId(5, 6), List.of(entry(5, 7)), 5));
+
+    follower.syncAll();
+
+    assertThat(replies()).hasSize(HeldMessages.MAX_MESSAGES).endsWith(new Matched(7));
+  }
+
   /// raft-R6: if a prefix matches, this says nothing about the entries after it.
   @Test
   void divergentTail_emptyAppendBeforeIt_commitsOnlyWhatMatched() {
@@ -160,7 +174,7 @@ class FollowerLogTest {
     follower.step(new Input.Received(new Envelope(LEADER, SELF, 5, new Heartbeat(4, 9))));
 
     assertThat(follower.takeSent())
-        .containsExactly(new Envelope(SELF, LEADER, 5, new HeartbeatReply(9)));
+        .containsExactly(new Envelope(SELF, LEADER, 5, new HeartbeatReply(9, 0)));
     assertThat(follower.core().commitIndex()).isEqualTo(4);
   }
 

@@ -97,7 +97,7 @@ public final class LeadershipMoves {
 
   /// Hands over the leadership before the member stops, so that the others need not wait for an
   /// election timeout. Returns when the move has ended, or at once if this member does not lead or
-  /// no other voter is connected.
+  /// no other voter is eligible.
   public void handOver(MemberConfig.Consensus timing) {
     Optional<MemberId> successor = successor();
     if (successor.isEmpty()) {
@@ -127,14 +127,15 @@ public final class LeadershipMoves {
     }
   }
 
-  /// Returns the voter that has been connected for longest; empty if this member does not lead or
-  /// no other voter is connected.
+  /// Returns the voter that has been connected for longest, among those whose disk is not stalled;
+  /// empty if there is none or this member does not lead.
   private Optional<MemberId> successor() {
     if (raft.status().role() != RoleKind.LEADER) {
       return Optional.empty();
     }
     return voters().stream()
         .filter(member -> connections.upTime(member).isPresent())
+        .filter(member -> !raft.isDiskStalled(member))
         .max(
             (a, b) ->
                 connections

@@ -11,10 +11,12 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Supplier;
 
-/// Records the membership changes that are proposed to the leader's Raft node.
+/// Records the membership changes and transfers that the leader's Raft node is asked for.
 final class TakenChanges implements Leadership {
   final List<Taken> all = new ArrayList<>();
   final Map<MemberId, Long> matched = new TreeMap<>();
+  final List<MemberId> stalled = new ArrayList<>();
+  final List<MemberId> transferTargets = new ArrayList<>();
   private final Supplier<RaftStatus> status;
 
   record Taken(long token, ConfigChange change, ByteString payload) {}
@@ -34,12 +36,18 @@ final class TakenChanges implements Leadership {
   }
 
   @Override
+  public boolean isDiskStalled(MemberId member) {
+    return stalled.contains(member);
+  }
+
+  @Override
   public boolean proposeChange(long token, ConfigChange change, ByteString payload) {
     return all.add(new Taken(token, change, payload));
   }
 
   @Override
   public boolean transferLeadership(long token, MemberId target) {
+    transferTargets.add(target);
     return false;
   }
 }

@@ -286,6 +286,11 @@ final class ServedStore implements AutoCloseable {
     }
 
     @Override
+    public boolean isDiskStalled(MemberId member) {
+      return false;
+    }
+
+    @Override
     public boolean proposeChange(long token, ConfigChange change, ByteString payload) {
       return false;
     }

@@ -15,6 +15,9 @@ public interface Leadership {
   /// that does not lead.
   Map<MemberId, Long> matchedIndexes();
 
+  /// Whether `member` has reported a stalled disk to this leader, as of the last tick (raft-H5).
+  boolean isDiskStalled(MemberId member);
+
   /// Proposes a membership change; `payload` is its encoding for the entry. A refusal under `token`
   /// means that it is in no log.
   ///

@@ -6,6 +6,7 @@ import io.kvorum.raft.Entry;
 import io.kvorum.raft.Envelope;
 import io.kvorum.raft.Input;
 import io.kvorum.raft.Input.SnapshotSent.Delivery;
+import io.kvorum.raft.PeerProgress;
 import io.kvorum.raft.Persist;
 import io.kvorum.raft.ProposalRefusal;
 import io.kvorum.raft.RaftCore;
@@ -23,6 +24,7 @@ import io.kvorum.raft.membership.Configuration;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.node.Inbox.Wake;
 import io.kvorum.raft.snapshot.SnapshotSender;
+import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -52,7 +54,8 @@ public final class RaftNode implements Leadership, SnapshotSender.Reports, AutoC
   private final Inbox inbox;
   private volatile boolean isClosing;
   private volatile RaftStatus status;
-  private volatile Map<MemberId, Long> matchedIndexes = Map.of(); // never changed, only replaced
+  private volatile Map<MemberId, PeerProgress> progress = Map.of(); // never changed, only replaced
+  private volatile long diskLatencyTicks;
   private volatile @Nullable Loop loop; // since the start
 
   /// Creates a node that does nothing before [#start]. It need not be closed if it was never
@@ -179,6 +182,21 @@ public final class RaftNode implements Leadership, SnapshotSender.Reports, AutoC
     inbox.put(new Input.StateDurable(index));
   }
 
+  /// Reports that a write to the state store is blocked, until [#stateStoreResumed] (raft-H1).
+  public void stateStoreBlocked() {
+    inbox.put(new Input.StateStoreBlocked());
+  }
+
+  public void stateStoreResumed() {
+    inbox.put(new Input.StateStoreResumed());
+  }
+
+  /// How long this member waits for its disk, as of the last tick (raft-H1). Time in which the
+  /// whole process was paused does not count.
+  public Duration diskLatency() {
+    return options.tick().multipliedBy(diskLatencyTicks);
+  }
+
   @Override
   public void snapshotReady(MemberId peer, long term, SnapshotMarker marker) {
     inbox.put(new Input.SnapshotReady(peer, term, marker));
@@ -196,7 +214,15 @@ public final class RaftNode implements Leadership, SnapshotSender.Reports, AutoC
 
   @Override
   public Map<MemberId, Long> matchedIndexes() {
-    return matchedIndexes;
+    Map<MemberId, Long> matched = new TreeMap<>();
+    progress.forEach((member, known) -> matched.put(member, known.matchIndex()));
+    return matched;
+  }
+
+  @Override
+  public boolean isDiskStalled(MemberId member) {
+    PeerProgress known = progress.get(member);
+    return known != null && known.isDiskStalled();
   }
 
   /// Stops the node in order. It accepts no more requests, makes everything that it has accepted
@@ -326,18 +352,13 @@ public final class RaftNode implements Leadership, SnapshotSender.Reports, AutoC
       long delayNanos = now - nextTickNanos;
       if (delayNanos >= 0) {
         core.step(new Input.Tick());
-        matchedIndexes = matchedNow();
+        progress = core.progress();
+        diskLatencyTicks = core.diskLatencyTicks();
         nextTickNanos = now + options.tick().toNanos();
         if (delayNanos > options.tick().toNanos() && status.role() == RoleKind.LEADER) {
           listener.heartbeatDelayed(delayNanos);
         }
       }
-    }
-
-    private Map<MemberId, Long> matchedNow() {
-      Map<MemberId, Long> matched = new TreeMap<>();
-      core.progress().forEach((member, progress) -> matched.put(member, progress.matchIndex()));
-      return matched;
     }
 
     private void carryOut() {

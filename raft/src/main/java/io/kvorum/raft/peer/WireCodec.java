@@ -76,8 +76,11 @@ public final class WireCodec {
       case RaftMessage.Heartbeat(var commitIndex, var readRound) ->
           wire.setHeartbeatRequest(
               HeartbeatRequest.newBuilder().setCommitIndex(commitIndex).setReadRound(readRound));
-      case RaftMessage.HeartbeatReply(var readRound) ->
-          wire.setHeartbeatReply(HeartbeatReply.newBuilder().setReadRound(readRound));
+      case RaftMessage.HeartbeatReply(var readRound, var diskLatencyTicks) ->
+          wire.setHeartbeatReply(
+              HeartbeatReply.newBuilder()
+                  .setReadRound(readRound)
+                  .setDiskLatencyTicks(diskLatencyTicks));
       case RaftMessage.SnapshotOffer(var marker) ->
           wire.setSnapshotOffer(
               SnapshotOffer.newBuilder()

@@ -117,7 +117,9 @@ final class WireReader {
             position(request.getCommitIndex()), position(request.getReadRound()));
       }
       case HEARTBEAT_REPLY ->
-          new RaftMessage.HeartbeatReply(position(wire.getHeartbeatReply().getReadRound()));
+          new RaftMessage.HeartbeatReply(
+              position(wire.getHeartbeatReply().getReadRound()),
+              position(wire.getHeartbeatReply().getDiskLatencyTicks()));
       case SNAPSHOT_OFFER -> {
         var offer = wire.getSnapshotOffer();
         yield new RaftMessage.SnapshotOffer(

@@ -50,7 +50,8 @@ record MessageJson(boolean commitInVotes) {
       }
       case Heartbeat(var commitIndex, var round) ->
           target.put("type", "MsgHeartbeat").put("commit", commitIndex).put("round", round);
-      case HeartbeatReply(var round) -> target.put("type", "MsgHeartbeatResp").put("round", round);
+      case HeartbeatReply(var round, _) ->
+          target.put("type", "MsgHeartbeatResp").put("round", round);
       case SnapshotOffer(var marker) -> {
         target.put("type", "MsgSnap");
         ConfigurationJson.write(marker, target.putObject("snapshot"));
@@ -143,7 +144,7 @@ record MessageJson(boolean commitInVotes) {
               : new AppendReply.Matched(index);
       case "MsgHeartbeat" ->
           new Heartbeat(json.path("commit").asLong(), json.path("round").asLong());
-      case "MsgHeartbeatResp" -> new HeartbeatReply(json.path("round").asLong());
+      case "MsgHeartbeatResp" -> new HeartbeatReply(json.path("round").asLong(), 0);
       case "MsgSnap" -> new SnapshotOffer(ConfigurationJson.readMarker(json.path("snapshot")));
       case "MsgTimeoutNow" -> new TimeoutNow(id);
       case "MsgPreVote" -> new PreVoteRequest(id, committed(json));

@@ -36,7 +36,7 @@ final class RandomMessages {
     return switch (kind) {
       case 0 -> append(term);
       case 1 -> new RaftMessage.Heartbeat(number(), number());
-      case 2 -> new RaftMessage.HeartbeatReply(number());
+      case 2 -> new RaftMessage.HeartbeatReply(number(), number());
       case 3 -> new RaftMessage.SnapshotOffer(new SnapshotMarker(id(), configuration()));
       case 4 -> new RaftMessage.TimeoutNow(id());
       case 5 -> new RaftMessage.AppendReply.Matched(number());

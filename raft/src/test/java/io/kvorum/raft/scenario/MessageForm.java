@@ -55,7 +55,10 @@ final class MessageForm {
         parts.put("commit", String.valueOf(commitIndex));
         parts.put("round", String.valueOf(readRound));
       }
-      case HeartbeatReply(var readRound) -> parts.put("round", String.valueOf(readRound));
+      case HeartbeatReply(var readRound, var diskLatencyTicks) -> {
+        parts.put("round", String.valueOf(readRound));
+        parts.put("latency", String.valueOf(diskLatencyTicks));
+      }
       case SnapshotOffer(var marker) -> parts.put("at", String.valueOf(marker.id()));
       case TimeoutNow(var leaderLast) -> parts.put("last", String.valueOf(leaderLast));
       case AppendReply.Matched(var matchIndex) -> parts.put("match", String.valueOf(matchIndex));
@@ -97,7 +100,8 @@ final class MessageForm {
       case "AppendEntries" ->
           new AppendEntries(id(words, "prev"), words.logFrom(3), words.named("commit", 0));
       case "Heartbeat" -> new Heartbeat(words.named("commit", 0), words.named("round", 0));
-      case "HeartbeatReply" -> new HeartbeatReply(words.named("round", 0));
+      case "HeartbeatReply" ->
+          new HeartbeatReply(words.named("round", 0), words.named("latency", 0));
       case "SnapshotOffer" -> new SnapshotOffer(marker(words));
       case "TimeoutNow" -> new TimeoutNow(id(words, "last"));
       case "Matched" -> new AppendReply.Matched(words.named("match", 0));

@@ -257,14 +257,19 @@ final class World {
     MemberId id = words.member(1);
     switch (words.at(2)) {
       case "hold" -> heldAppliers.add(id);
+      case "block" -> {
+        heldAppliers.add(id);
+        member(id).step(new Input.StateStoreBlocked());
+      }
       case "release" -> {
         int count = words.size() > 3 ? (int) words.number(3) : Integer.MAX_VALUE;
         if (count == Integer.MAX_VALUE) {
           heldAppliers.remove(id);
+          member(id).step(new Input.StateStoreResumed());
         }
         member(id).apply(count);
       }
-      default -> throw new IllegalArgumentException("apply hold or release: " + words);
+      default -> throw new IllegalArgumentException("apply hold, block or release: " + words);
     }
   }
 

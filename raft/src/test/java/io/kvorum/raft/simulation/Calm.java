@@ -109,6 +109,8 @@ final class Calm {
     host.pausedUntilMicros = 0;
     world.after(0, new Event.Resume(host));
     host.stalledUntilMicros = 0;
+    host.slowUntilMicros = 0;
+    host.stateBlockedUntilMicros = 0;
     host.tickMicros = Profile.TICK_MICROS;
     FaultyFiles files = host.files;
     files.leaveRoom(Long.MAX_VALUE);
@@ -126,6 +128,9 @@ final class Calm {
     nextLookMicros = world.nowMicros() + Profile.TICK_MICROS;
     if (!settled.keySet().stream().allMatch(world::isRunning)) {
       startAnew();
+    }
+    if (world.running().stream().anyMatch(this::isStalledInCore)) {
+      undisturbedMicros = world.nowMicros() + TRANSFER_TIMEOUTS * timeoutMicros; // raft-H3
     }
     String missing = missing();
     if (stableUntilMicros == 0) {
@@ -149,6 +154,11 @@ final class Calm {
     Violation.unless(
         world.nowMicros() < deadlineMicros, "raft-I24", "not settled in the calm: %s", missing);
     return false;
+  }
+
+  private boolean isStalledInCore(MemberProcess process) {
+    return core.contains(process.id())
+        && process.core.diskLatencyTicks() * Profile.TICK_MICROS >= timeoutMicros;
   }
 
   /// Waits again until the group has settled, because a process has died in the calm. This happens

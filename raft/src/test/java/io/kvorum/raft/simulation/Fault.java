@@ -34,6 +34,7 @@ enum Fault {
   IO_CRASH,
   /// A process dies while it recovers its log.
   RECOVERY_CRASH,
+  /// The log or the state store makes no progress for a while.
   DISK_STALL,
   SHORT_WRITE,
   FORCE_FAILURE,

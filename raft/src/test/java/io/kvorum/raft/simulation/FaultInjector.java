@@ -58,7 +58,7 @@ final class FaultInjector {
       case BLACKOUT -> world.running().forEach(one -> world.power().lose(one.host));
       case EFFECT_CRASH -> running().ifPresent(one -> one.crashAfterEffects(random.nextInt(1, 20)));
       case IO_CRASH -> running().ifPresent(one -> one.crashAfterFileSteps(random.nextInt(1, 8)));
-      case DISK_STALL -> anyHost().stalledUntilMicros = world.nowMicros() + timeouts(2);
+      case DISK_STALL -> stallDisk();
       case SHORT_WRITE ->
           running().ifPresent(one -> one.host.files.limitWrites(512 * random.nextInt(1, 4)));
       case FORCE_FAILURE -> running().ifPresent(FaultInjector::failForce);
@@ -109,6 +109,16 @@ final class FaultInjector {
   private long timeouts(int mean) {
     long timeout = world.profile().options().election().timeoutTicks() * Profile.TICK_MICROS;
     return World.exponential(random, mean * timeout);
+  }
+
+  private void stallDisk() {
+    if (world.profile().preset() == Profile.Preset.HUNG_DISK) {
+      world.witnesses().hangs().strike(random);
+    } else if (random.nextInt(4) == 0) {
+      anyHost().stateBlockedUntilMicros = world.nowMicros() + timeouts(2);
+    } else {
+      anyHost().stalledUntilMicros = world.nowMicros() + timeouts(2);
+    }
   }
 
   private void loseTouch(MemberProcess process, MemberId peer) {

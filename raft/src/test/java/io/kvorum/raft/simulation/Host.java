@@ -42,7 +42,14 @@ final class Host {
   /// Events that arrived while the member was paused.
   final Deque<Event> waiting = new ArrayDeque<>();
 
+  /// No write to the log completes before this time.
   long stalledUntilMicros;
+
+  /// Until this time, every write to the log takes longer than an election timeout.
+  long slowUntilMicros;
+
+  /// Nothing is applied before this time.
+  long stateBlockedUntilMicros;
 
   /// Damaged, wiped or decommissioned. The member never starts again.
   boolean isLost;

@@ -75,6 +75,7 @@ final class MemberProcess {
   private KvState state;
   private Configuration configuration;
   private boolean isApplying;
+  private boolean isStateStoreBlocked;
   private long effectsUntilCrash = Long.MAX_VALUE;
 
   MemberProcess(World world, Host host, RaftCore core, SegmentedLog log, KvState state) {
@@ -222,6 +223,10 @@ final class MemberProcess {
 
   /// The current write has ended, and its commands are durable.
   void diskDone() {
+    if (world.nowMicros() < host.stalledUntilMicros) {
+      world.after(world.diskMicros(host), new Event.DiskDone(this));
+      return;
+    }
     onDisk(() -> log.append(writing));
     long sequence = writing.getLast().sequence();
     writing.clear();
@@ -339,6 +344,17 @@ final class MemberProcess {
 
   /// Applies up to `limit` entries, and reports the last one.
   void apply(int limit) {
+    long blockedMicros = host.stateBlockedUntilMicros - world.nowMicros();
+    if (blockedMicros > 0) {
+      world.after(blockedMicros, new Event.Apply(this));
+      isStateStoreBlocked = true;
+      step(new Input.StateStoreBlocked());
+      return;
+    }
+    if (isStateStoreBlocked) {
+      isStateStoreBlocked = false;
+      step(new Input.StateStoreResumed());
+    }
     isApplying = false;
     for (int i = 0; i < limit && !applyQueue.isEmpty(); i++) {
       switch (applyQueue.removeFirst()) {

@@ -44,7 +44,10 @@ record Profile(
     SHRINKING,
     /// Disks that lose synced sectors. Such a log must be refused, because its member would have
     /// forgotten what it has acknowledged (raft-W10).
-    LOST_SECTORS
+    LOST_SECTORS,
+    /// Only disks that hang or are very slow for many election timeouts. A healthy member must take
+    /// over if it can, and otherwise the leader must stay (raft-I26).
+    HUNG_DISK
   }
 
   /// Mean durations, in microseconds of virtual time.
@@ -122,6 +125,7 @@ record Profile(
               Fault.COMPACTION,
               Fault.REORDERING);
       case PARTIAL_CONNECTIVITY -> EnumSet.of(Fault.PARTITION);
+      case HUNG_DISK -> EnumSet.of(Fault.DISK_STALL);
       case SHRINKING ->
           EnumSet.of(
               Fault.MEMBERSHIP,
@@ -137,6 +141,9 @@ record Profile(
   }
 
   private static Pace pace(Preset preset, RandomGenerator random) {
+    if (preset == Preset.HUNG_DISK) {
+      return new Pace(logUniform(random, 20, 200), logUniform(random, 10, 200), 50, 20_000, 500);
+    }
     long disk = logUniform(random, 10, 2_000);
     return new Pace(
         logUniform(random, 20, 600),
@@ -147,10 +154,12 @@ record Profile(
   }
 
   private static RaftOptions options(Preset preset, RandomGenerator random) {
-    boolean isChecked = preset == Preset.PARTIAL_CONNECTIVITY || random.nextInt(5) > 0;
-    boolean isPreVoted = preset == Preset.PARTIAL_CONNECTIVITY || random.nextInt(5) > 0;
-    int timeout = random.nextInt(3, 21);
-    long appendBytes = logUniform(random, 1, 1 << 20);
+    boolean checksLiveness = preset == Preset.PARTIAL_CONNECTIVITY || preset == Preset.HUNG_DISK;
+    boolean isChecked = checksLiveness || random.nextInt(5) > 0;
+    boolean isPreVoted = checksLiveness || random.nextInt(5) > 0;
+    int timeout = random.nextInt(preset == Preset.HUNG_DISK ? 10 : 3, 21);
+    // With tiny appends, followers lag too far behind the clients to take over in time.
+    long appendBytes = logUniform(random, preset == Preset.HUNG_DISK ? 1 << 10 : 1, 1 << 20);
     return new RaftOptions(
         new RaftOptions.Election(
             timeout, random.nextInt(1, Math.max(2, timeout / 3)), isPreVoted, isChecked),

@@ -23,6 +23,9 @@ final class ReachabilityWitness {
   // Null while no leader can rely on its links.
   private @Nullable Secured secured;
 
+  /// Even an ordinary disk is sometimes slow enough for its leader to hand over (raft-H3).
+  private long excusedUntilMicros;
+
   ReachabilityWitness(World world) {
     this.world = world;
     long timeoutTicks = world.profile().options().election().timeoutTicks();
@@ -31,6 +34,14 @@ final class ReachabilityWitness {
 
   void stepped(MemberProcess process, Input input) {
     if (!world.profile().sparesLeaders()) {
+      return;
+    }
+    if (process.core.roleNow().role() == RoleKind.LEADER
+        && process.core.diskLatencyTicks() >= world.profile().options().election().timeoutTicks()) {
+      excusedUntilMicros = world.nowMicros() + patienceMicros;
+    }
+    if (world.nowMicros() < excusedUntilMicros) {
+      secured = null;
       return;
     }
     Secured now = secured;

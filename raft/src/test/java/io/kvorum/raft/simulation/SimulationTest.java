@@ -50,6 +50,7 @@ class SimulationTest {
     campaign.run(BASE, seed -> of(Preset.PARTIAL_CONNECTIVITY, seed), () -> campaign.seeds() < 40);
     campaign.run(BASE, seed -> of(Preset.SHRINKING, seed), () -> campaign.seeds() < 80);
     campaign.run(BASE, seed -> of(Preset.LOST_SECTORS, seed), () -> campaign.seeds() < 100);
+    campaign.run(BASE, seed -> of(Preset.HUNG_DISK, seed), () -> campaign.seeds() < 120);
 
     assertNothingFound(campaign);
   }

@@ -231,7 +231,7 @@ final class Situations {
     switch (envelope.message()) {
       case RaftMessage.Heartbeat(_, var round) ->
           lostRounds.add(new Round(envelope.from(), envelope.to(), envelope.term(), round));
-      case RaftMessage.HeartbeatReply(var round) ->
+      case RaftMessage.HeartbeatReply(var round, _) ->
           lostRounds.add(new Round(envelope.to(), envelope.from(), envelope.term(), round));
       case RaftMessage.ForwardedProposal _, RaftMessage.ReadIndexRequest _ ->
           saw(Sometimes.FORWARDED_MESSAGE_LOST);
@@ -345,7 +345,7 @@ final class Situations {
           saw(Sometimes.LEADER_HINT_USED);
         }
       }
-      case RaftMessage.HeartbeatReply(var round) -> {
+      case RaftMessage.HeartbeatReply(var round, _) -> {
         Round answered = new Round(process.id(), envelope.from(), envelope.term(), round);
         if (isReadConfirmed && lostRounds.contains(answered)) {
           saw(Sometimes.READ_ROUND_REPEATED);

@@ -19,6 +19,7 @@ final class Witnesses {
   private final CommitWitness commits;
   private final MembershipWitness memberships;
   private final ReachabilityWitness reachability;
+  private final DiskHangs hangs;
   private final Situations situations;
 
   Witnesses(World world, Judgement judgement) {
@@ -29,6 +30,7 @@ final class Witnesses {
     this.elections = new ElectionWitness(commits);
     this.memberships = new MembershipWitness(world);
     this.reachability = new ReachabilityWitness(world);
+    this.hangs = new DiskHangs(world);
     this.situations = new Situations(world);
   }
 
@@ -42,6 +44,10 @@ final class Witnesses {
 
   MembershipWitness memberships() {
     return memberships;
+  }
+
+  DiskHangs hangs() {
+    return hangs;
   }
 
   Situations situations() {
@@ -98,6 +104,9 @@ final class Witnesses {
       elections.reconfigured(process, now);
     }
     reachability.stepped(process, input);
+    if (input instanceof Input.Tick) {
+      hangs.check();
+    }
     situations.stepped(process, input);
     process.seen.commitIndex = process.core.commitIndex();
   }

@@ -206,6 +206,9 @@ final class World {
 
   long diskMicros(Host host) {
     long stalled = Math.max(0, host.stalledUntilMicros - nowMicros());
+    if (nowMicros() < host.slowUntilMicros) {
+      stalled += profile.options().election().timeoutTicks() * Profile.TICK_MICROS * 3 / 2;
+    }
     return stalled + exponential(timing, isCalm ? 20 : profile.pace().diskMicros());
   }
 
