@@ -12,6 +12,7 @@ import io.kvorum.server.logging.LogFailure;
 import io.kvorum.server.logging.LogSetup;
 import io.kvorum.server.transport.NetworkMemory;
 import io.kvorum.server.transport.ServiceManager;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
@@ -24,6 +25,9 @@ import org.slf4j.spi.LoggingEventBuilder;
 /// that cannot be read, 128 + n after signal n.
 public final class Main {
   private static final Logger log = LoggerFactory.getLogger(Main.class);
+
+  /// How long a shutdown may take in addition to the request timeout, for which calls are drained.
+  private static final Duration SHUTDOWN_GRACE = Duration.ofSeconds(10);
 
   private Main() {}
 
@@ -95,9 +99,23 @@ public final class Main {
                             .addKeyValue("signal", "terminated")
                             .log("received signal; shutting down");
                       }
-                      member.close();
+                      close(member, config.consensus().requestTimeout().plus(SHUTDOWN_GRACE));
                     }));
     ServiceManager.tellReady(System.getenv());
+  }
+
+  /// Closes the member, but lets the process exit after `timeout`: closing waits for the disk,
+  /// which may never respond. Exiting early is as safe as a crash.
+  private static void close(Member member, Duration timeout) {
+    try {
+      if (!Thread.ofPlatform().name("close").start(member::close).join(timeout)) {
+        log.atError()
+            .addKeyValue("timeout", timeout)
+            .log("graceful shutdown timed out, exiting anyway; check the disk");
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
   }
 
   private static void say(Notice notice) {
