@@ -120,7 +120,8 @@ final class ClientSide implements AutoCloseable {
             replica.files().store(),
             api.standing(),
             () -> replica.clusterState().alarms(),
-            replica.reads()),
+            replica.reads(),
+            replica.disk()),
         metrics,
         new HttpEndpoints.Facts(
             () -> VersionPage.of(config, replica.clusterState()),

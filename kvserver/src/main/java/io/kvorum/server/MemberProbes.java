@@ -20,7 +20,11 @@ import java.util.function.Supplier;
 
 /// Answers health checks from the member's own state.
 record MemberProbes(
-    MvccStore store, MemberStanding standing, Supplier<Alarms> raised, LinearizableReads reads)
+    MvccStore store,
+    MemberStanding standing,
+    Supplier<Alarms> raised,
+    LinearizableReads reads,
+    DiskMonitor disk)
     implements HealthProbes {
   private static final RangeQuery ONE_KEY =
       RangeQuery.all(KeyRange.of(ByteString.copyFromUtf8("health"), ByteString.EMPTY))
@@ -42,6 +46,16 @@ record MemberProbes(
   }
 
   @Override
+  public Optional<String> diskReadinessProblem() {
+    return disk.readinessProblem();
+  }
+
+  @Override
+  public Optional<String> diskLivenessProblem() {
+    return disk.livenessProblem();
+  }
+
+  @Override
   public void readLocally(Consumer<Optional<String>> outcome) {
     try (ReadTxn txn = store.read()) {
       var _ = txn.range(ONE_KEY, 0);
@@ -53,6 +67,11 @@ record MemberProbes(
 
   @Override
   public void readLinearizably(Consumer<Optional<String>> outcome) {
+    Optional<String> stall = disk.readinessProblem();
+    if (stall.isPresent()) {
+      outcome.accept(stall); // the read would outlast the timeout of the probe
+      return;
+    }
     reads.whenReady(
         Runnable::run,
         new LinearizableReads.Callback() {

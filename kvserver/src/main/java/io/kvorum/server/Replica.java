@@ -72,6 +72,7 @@ final class Replica {
   private final LinearizableReads reads;
   private final Applier applier;
   private final FlushSchedule flushes;
+  private final DiskMonitor disk;
   private final Removal removal;
   private final PeerMetrics meter;
   private final PeerSide peers;
@@ -133,6 +134,12 @@ final class Replica {
             files.store()::flushSoon,
             files.store().appliedIndex(),
             nanoClock);
+    this.disk =
+        new DiskMonitor(
+            new DiskMonitor.Raft(
+                raft::diskLatency, raft::stateStoreBlocked, raft::stateStoreResumed),
+            files.store()::pendingWrite,
+            consensus.heartbeatInterval().multipliedBy(electionTimeoutTicks()));
     this.removal = new Removal(nanoClock, lifetime::removed);
     this.meter = metrics.peersOf(self());
     PeerTls encryption = lifetime.add(encryption(metrics));
@@ -195,17 +202,19 @@ final class Replica {
   private RaftNodeOptions raftOptions() {
     MemberConfig.Consensus consensus = config.consensus();
     RaftOptions core = RaftOptions.defaults();
-    long timeoutTicks =
-        consensus.electionTimeout().toMillis() / consensus.heartbeatInterval().toMillis();
     long tailEntries = Math.min(config.storage().catchUpEntries(), Integer.MAX_VALUE);
     return HeapLimits.ofProcess()
         .raft(
             self(),
             core.withElection(
-                    new RaftOptions.Election(
-                        Math.toIntExact(timeoutTicks), 1, consensus.preVote(), true))
+                    new RaftOptions.Election(electionTimeoutTicks(), 1, consensus.preVote(), true))
                 .withTail(new RaftOptions.Tail((int) tailEntries, core.tail().bytes())),
             consensus.heartbeatInterval());
+  }
+
+  private int electionTimeoutTicks() {
+    MemberConfig.Consensus consensus = config.consensus();
+    return Math.toIntExact(consensus.electionTimeout().dividedBy(consensus.heartbeatInterval()));
   }
 
   MemberId self() {
@@ -218,6 +227,10 @@ final class Replica {
 
   RaftNode raft() {
     return raft;
+  }
+
+  DiskMonitor disk() {
+    return disk;
   }
 
   Proposals proposals() {
@@ -335,6 +348,7 @@ final class Replica {
     leaderChanges.tick();
     peers.calls().tick(nowNanos);
     flushes.tick(nowNanos);
+    disk.tick();
     removal.endIfDue(nowNanos);
   }
 

@@ -14,6 +14,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -25,12 +26,32 @@ class MemberProbesTest {
       new LinearizableReads(
           _ -> true, new AppliedIndex(0), ReadLimits.of(TIMEOUT), clock, 1L << 32);
   private final List<Optional<String>> outcomes = new ArrayList<>();
+  private Duration diskLatency = Duration.ZERO;
+  private final DiskMonitor disk =
+      new DiskMonitor(
+          new DiskMonitor.Raft(() -> diskLatency, () -> {}, () -> {}),
+          OptionalLong::empty,
+          Duration.ofSeconds(1));
+
+  @Test
+  void stalledDisk_linearizableRead_failsWithoutWaiting(@TempDir Path directory) {
+    try (MvccStore store = MvccStore.open(directory, StoreOptions.defaults())) {
+      MemberProbes probes =
+          new MemberProbes(store, new FixedStanding(false, false), () -> Alarms.NONE, reads, disk);
+      diskLatency = Duration.ofSeconds(3);
+
+      probes.readLinearizably(outcomes::add);
+
+      assertThat(outcomes)
+          .containsExactly(Optional.of("disk is stalled: a write has waited for 3000 ms"));
+    }
+  }
 
   @Test
   void readThatNoLeaderConfirms_timesOut_reportsEtcdsError(@TempDir Path directory) {
     try (MvccStore store = MvccStore.open(directory, StoreOptions.defaults())) {
       MemberProbes probes =
-          new MemberProbes(store, new FixedStanding(false, false), () -> Alarms.NONE, reads);
+          new MemberProbes(store, new FixedStanding(false, false), () -> Alarms.NONE, reads, disk);
       probes.readLinearizably(outcomes::add);
 
       clock.advance(TIMEOUT);

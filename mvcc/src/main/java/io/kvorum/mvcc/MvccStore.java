@@ -17,6 +17,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -101,6 +102,13 @@ public final class MvccStore implements AutoCloseable {
   /// The newest published revision; 1 in an empty store.
   public long head() {
     return published.state().head();
+  }
+
+  /// Identifies the write to RocksDB that is in progress, if any. A write only touches memory, so
+  /// one that persists is in a write stall: it waits for a flush or a compaction. Any thread may
+  /// call this; it never blocks.
+  public OptionalLong pendingWrite() {
+    return published.view().pendingWrite();
   }
 
   /// The published compacted revision; −1 before the first compaction.

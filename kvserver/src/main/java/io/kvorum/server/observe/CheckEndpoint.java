@@ -33,7 +33,11 @@ final class CheckEndpoint implements HttpExchange.Handler {
 
   static CheckEndpoint livez(HealthProbes probes, Listener listener) {
     return new CheckEndpoint(
-        "/livez", List.of(new Check("serializable_read", probes::readLocally)), listener);
+        "/livez",
+        List.of(
+            new Check("serializable_read", probes::readLocally),
+            new Check("disk", outcome -> outcome.accept(probes.diskLivenessProblem()))),
+        listener);
   }
 
   static CheckEndpoint readyz(HealthProbes probes, Listener listener) {
@@ -43,7 +47,8 @@ final class CheckEndpoint implements HttpExchange.Handler {
             new Check("data_corruption", outcome -> outcome.accept(corruption(probes))),
             new Check("serializable_read", probes::readLocally),
             new Check("linearizable_read", probes::readLinearizably),
-            new Check("non_learner", outcome -> outcome.accept(learner(probes)))),
+            new Check("non_learner", outcome -> outcome.accept(learner(probes))),
+            new Check("disk", outcome -> outcome.accept(probes.diskReadinessProblem()))),
         listener);
   }
 

@@ -41,6 +41,7 @@ class HttpEndpointsTest {
     private boolean isLearner;
     private Optional<String> localProblem = Optional.empty();
     private Optional<String> leaderProblem = Optional.empty();
+    private Optional<String> longStall = Optional.empty();
 
     @Override
     public List<String> alarms() {
@@ -55,6 +56,16 @@ class HttpEndpointsTest {
     @Override
     public boolean isLearner() {
       return isLearner;
+    }
+
+    @Override
+    public Optional<String> diskReadinessProblem() {
+      return longStall;
+    }
+
+    @Override
+    public Optional<String> diskLivenessProblem() {
+      return longStall;
     }
 
     @Override
@@ -145,10 +156,10 @@ class HttpEndpointsTest {
       value = {
         "/health|200|{\"health\":\"true\",\"reason\":\"\"}",
         "/livez|200|ok\\n",
-        "/livez?verbose|200|[+]serializable_read ok\\nok\\n",
+        "/livez?verbose|200|[+]serializable_read ok\\n[+]disk ok\\nok\\n",
         "/readyz|200|ok\\n",
         "/readyz?verbose=0|200|[+]data_corruption ok\\n[+]serializable_read ok\\n"
-            + "[+]linearizable_read ok\\n[+]non_learner ok\\nok\\n",
+            + "[+]linearizable_read ok\\n[+]non_learner ok\\n[+]disk ok\\nok\\n",
         "/readyz/linearizable_read?verbose|200|[+]linearizable_read ok\\nok\\n",
         "/readyz/unheard_of|404|404 page not found\\n",
         "/version|200|{\"v\":1}",
@@ -186,6 +197,16 @@ class HttpEndpointsTest {
   }
 
   @Test
+  void diskStalledForLong_livez_fails() throws Exception {
+    condition.longStall = Optional.of("stalled");
+
+    HttpResponse<String> response = ask("GET", "/livez");
+
+    assertThat(response.statusCode()).isEqualTo(503);
+    assertThat(response.body()).contains("[-]disk failed: stalled");
+  }
+
+  @Test
   void noLeader_health_failsUnlessSerializable() throws Exception {
     condition.hasLeader = false;
 
@@ -206,7 +227,7 @@ class HttpEndpointsTest {
         .isEqualTo(
             "[+]data_corruption ok\n[+]serializable_read ok\n[-]linearizable_read failed:"
                 + " etcdserver: request timed out\n[-]non_learner failed: not supported for"
-                + " learner\n");
+                + " learner\n[+]disk ok\n");
     assertThat(ask("GET", "/health").body()).contains("RANGE ERROR:etcdserver: request timed out");
   }
 

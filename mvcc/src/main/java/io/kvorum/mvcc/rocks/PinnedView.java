@@ -1,5 +1,6 @@
 package io.kvorum.mvcc.rocks;
 
+import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.ReadTier;
@@ -68,6 +69,11 @@ public final class PinnedView implements StateView, AutoCloseable {
   /// The database that contains the state. It is open as long as this view is.
   public StateDb database() {
     return db;
+  }
+
+  /// The write to this view's database that is in progress, if any. Safe after [#close].
+  public OptionalLong pendingWrite() {
+    return db.pendingWrite();
   }
 
   @Override

@@ -12,6 +12,7 @@ import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
@@ -53,6 +54,8 @@ public final class StateDb implements AutoCloseable {
   private final WriteOptions noLog = new WriteOptions().setDisableWAL(true);
   private final AtomicLong references = new AtomicLong(1);
   private final AtomicLong newFiles = new AtomicLong();
+  private final AtomicLong startedWrites = new AtomicLong();
+  private final AtomicLong finishedWrites = new AtomicLong();
   private final CompletableFuture<Void> unused = new CompletableFuture<>();
 
   private StateDb(RocksDB db, DbFiles files, List<ColumnFamilyHandle> handles) {
@@ -265,11 +268,20 @@ public final class StateDb implements AutoCloseable {
 
   /// Writes all rows of `batch` atomically. Visible on return, durable after the next flush.
   void write(WriteBatch batch) {
+    startedWrites.incrementAndGet();
     try {
       db.write(noLog, batch);
     } catch (RocksDBException e) {
       throw StorageFailure.of("write", e);
+    } finally {
+      finishedWrites.incrementAndGet();
     }
+  }
+
+  /// The sequence number of the write in progress, if any. Does not call RocksDB.
+  OptionalLong pendingWrite() {
+    long finished = finishedWrites.get();
+    return startedWrites.get() > finished ? OptionalLong.of(finished) : OptionalLong.empty();
   }
 
   /// Makes RocksDB merge files later than usual, so that it seldom writes a row twice. This ends
