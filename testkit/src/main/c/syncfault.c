@@ -2,8 +2,8 @@
  * Makes the calls of fsync and fdatasync in one process slow, or makes them fail.
  *
  * LD_PRELOAD loads this library into the process. SYNC_FAULT names a file that a test may create, change and delete at any
- * time. While it contains "delay N", every call takes N milliseconds longer. While it contains "fail", every call fails with
- * EIO and syncs nothing.
+ * time. While it contains "delay N", every call takes N milliseconds longer; deleting the file ends the calls that wait.
+ * While it contains "fail", every call fails with EIO and syncs nothing.
  */
 #define _GNU_SOURCE
 #include <dlfcn.h>
@@ -15,6 +15,8 @@
 #include <time.h>
 #include <unistd.h>
 
+#define POLL_MILLIS 50
+
 /* Waits if the file asks for a delay. Returns whether the call must fail. */
 static int disturbed(void) {
   char order[32];
@@ -25,9 +27,10 @@ static int disturbed(void) {
   close(fd);
   order[n > 0 ? n : 0] = 0;
   if (strncmp(order, "delay ", 6) == 0) {
-    long millis = atol(order + 6);
-    struct timespec left = {millis / 1000, millis % 1000 * 1000000};
-    while (nanosleep(&left, &left) != 0 && errno == EINTR) {
+    for (long millis = atol(order + 6); millis > 0 && access(name, F_OK) == 0; millis -= POLL_MILLIS) {
+      struct timespec left = {0, (millis < POLL_MILLIS ? millis : POLL_MILLIS) * 1000000};
+      while (nanosleep(&left, &left) != 0 && errno == EINTR) {
+      }
     }
   }
   return strncmp(order, "fail", 4) == 0;

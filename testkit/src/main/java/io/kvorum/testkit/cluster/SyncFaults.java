@@ -42,7 +42,7 @@ public final class SyncFaults {
     Files.writeString(order, "fail");
   }
 
-  /// Ends the fault.
+  /// Ends the fault, including the delay of syncs that are in progress.
   public void heal() throws IOException {
     Files.deleteIfExists(order);
   }
