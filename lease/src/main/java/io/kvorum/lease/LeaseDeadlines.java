@@ -5,7 +5,6 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.OptionalLong;
 
 /// The deadlines of all leases, which only the leader knows.
@@ -36,7 +35,7 @@ public final class LeaseDeadlines {
           .thenComparing(RunningLease::id);
 
   private final LeaseLimits limits;
-  private final Map<LeaseId, RunningLease> running = new HashMap<>(); // never iterated
+  private final Map<LeaseId, RunningLease> running = new HashMap<>(); // only list() iterates
   private final DueTimes expiries = new DueTimes();
   private final DueTimes ttlWrites = new DueTimes();
 
@@ -171,14 +170,12 @@ public final class LeaseDeadlines {
     return lease == null ? OptionalLong.empty() : OptionalLong.of(lease.lease.ttlSeconds());
   }
 
-  /// Returns the ids of the given leases, ordered by deadline.
-  public List<LeaseId> byRemaining(Leases leases) {
-    List<RunningLease> order = new ArrayList<>(leases.size());
-    for (Lease lease : leases.all()) {
-      order.add(Objects.requireNonNull(running.get(lease.id()), "a granted lease has a deadline"));
-    }
-    order.sort(BY_DEADLINE);
-    return order.stream().map(RunningLease::id).toList();
+  /// Returns all leases in no particular order. Sorting takes far longer than this copy, so the
+  /// caller does that on another thread.
+  public List<ListedLease> list() {
+    return running.values().stream()
+        .map(lease -> new ListedLease(lease.id(), lease.deadlineNanos))
+        .toList();
   }
 
   private void add(RunningLease lease) {

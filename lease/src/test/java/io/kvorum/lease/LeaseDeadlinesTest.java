@@ -108,7 +108,8 @@ class LeaseDeadlinesTest {
     grant(LEASE_9, 60, atSecond(0));
     grant(new LeaseId(8), 30, atSecond(0));
 
-    assertThat(deadlines.byRemaining(leases)).containsExactly(LEASE_7, new LeaseId(8), LEASE_9);
+    assertThat(deadlines.list().stream().sorted().map(ListedLease::id))
+        .containsExactly(LEASE_7, new LeaseId(8), LEASE_9);
   }
 
   @Test

@@ -4,6 +4,7 @@ import io.kvorum.invariant.OwnerThread;
 import io.kvorum.lease.Lease;
 import io.kvorum.lease.LeaseDeadlines;
 import io.kvorum.lease.LeaseId;
+import io.kvorum.lease.ListedLease;
 import io.kvorum.raft.RoleKind;
 import io.kvorum.raft.node.RaftStatus;
 import io.kvorum.server.apply.Lessor.KeepAlive;
@@ -78,13 +79,15 @@ final class LeaseKeeper {
     serve(new LeaderRequest.TellTime(lease, collecting(loop, callback), nowNanos), nowNanos);
   }
 
-  /// Lists all leases. The leader sorts them by remaining time, other members by id.
-  List<LeaseId> list() {
+  /// Lists all leases, in no particular order.
+  List<ListedLease> list() {
     owner.check();
     return leases
         .leader()
-        .map(leader -> leader.deadlines().byRemaining(leases.all()))
-        .orElseGet(() -> leases.all().all().stream().map(Lease::id).toList());
+        .map(leader -> leader.deadlines().list())
+        .orElseGet(
+            () ->
+                leases.all().all().stream().map(lease -> new ListedLease(lease.id(), 0)).toList());
   }
 
   /// The status of this member has changed. `appliedTerm` is the term of the last applied entry.

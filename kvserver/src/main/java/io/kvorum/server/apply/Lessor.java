@@ -1,6 +1,7 @@
 package io.kvorum.server.apply;
 
 import io.kvorum.lease.LeaseId;
+import io.kvorum.lease.ListedLease;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
@@ -18,9 +19,8 @@ public interface Lessor {
   /// Tells how long the lease still lives.
   void timeToLive(LeaseId lease, Executor loop, Callback<TimeToLive> callback);
 
-  /// Lists the leases that this member knows. A leader sorts them by remaining time, the first to
-  /// expire in front; other members sort them by id.
-  void leases(Executor loop, Callback<List<LeaseId>> callback);
+  /// Lists the leases that this member knows, in no particular order.
+  void leases(Executor loop, Callback<List<ListedLease>> callback);
 
   /// Receives the one answer to a request.
   interface Callback<T> {

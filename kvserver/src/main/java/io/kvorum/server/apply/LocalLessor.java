@@ -1,6 +1,7 @@
 package io.kvorum.server.apply;
 
 import io.kvorum.lease.LeaseId;
+import io.kvorum.lease.ListedLease;
 import io.kvorum.raft.node.RaftStatus;
 import io.kvorum.server.read.LeadershipProof;
 import io.kvorum.server.read.LinearizableReads;
@@ -62,7 +63,7 @@ public final class LocalLessor implements Lessor {
   }
 
   @Override
-  public void leases(Executor loop, Callback<List<LeaseId>> callback) {
+  public void leases(Executor loop, Callback<List<ListedLease>> callback) {
     ask(loop, callback, _ -> answer(loop, callback, leases.list()));
   }
 

@@ -1,6 +1,7 @@
 package io.kvorum.server.cluster;
 
 import io.kvorum.lease.LeaseId;
+import io.kvorum.lease.ListedLease;
 import io.kvorum.raft.RoleKind;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.node.RaftStatus;
@@ -103,7 +104,7 @@ public final class ForwardingLessor implements Lessor, AutoCloseable {
   /// Lists the leases that this member knows. It does not ask the leader, so new leases may be
   /// missing.
   @Override
-  public void leases(Executor loop, Callback<List<LeaseId>> callback) {
+  public void leases(Executor loop, Callback<List<ListedLease>> callback) {
     local.leases(loop, callback);
   }
 

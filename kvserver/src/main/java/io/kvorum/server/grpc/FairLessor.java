@@ -1,6 +1,7 @@
 package io.kvorum.server.grpc;
 
 import io.kvorum.lease.LeaseId;
+import io.kvorum.lease.ListedLease;
 import io.kvorum.server.admission.CallAccount;
 import io.kvorum.server.admission.FairLimiter;
 import io.kvorum.server.apply.LeaseFailure;
@@ -42,7 +43,7 @@ public final class FairLessor implements Lessor {
   }
 
   @Override
-  public void leases(Executor loop, Callback<List<LeaseId>> callback) {
+  public void leases(Executor loop, Callback<List<ListedLease>> callback) {
     admit(listings, loop, callback, admitted -> lessor.leases(loop, admitted));
   }
 

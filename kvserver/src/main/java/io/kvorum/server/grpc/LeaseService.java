@@ -5,6 +5,7 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.kvorum.invariant.Invariant;
 import io.kvorum.lease.LeaseId;
+import io.kvorum.lease.ListedLease;
 import io.kvorum.proto.command.LogCommand;
 import io.kvorum.proto.etcd.LeaseGrantRequest;
 import io.kvorum.proto.etcd.LeaseGrantResponse;
@@ -41,7 +42,7 @@ import java.util.random.RandomGenerator;
 /// proposed to the log ([Writes]); keep-alives and questions go to the [Lessor].
 public final class LeaseService extends LeaseGrpc.LeaseImplBase {
   /// The memory that a lease takes in the list of all leases, as objects and encoded.
-  private static final int LISTED_LEASE_BYTES = 64;
+  private static final int LISTED_LEASE_BYTES = 96;
 
   private final Writes writes;
   private final Lessor lessor;
@@ -54,7 +55,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
   /// Where the keys of leases are scanned, if there are more than a few.
   ///
   /// @param keepAliveChecks authorizes keep-alives, and nothing else
-  /// @param bulk authorizes the list of all leases
+  /// @param bulk sorts and authorizes the list of all leases
   public record KeyScans(LeaseKeyReads listings, Executor keepAliveChecks, Executor bulk) {}
 
   /// Completes grant requests before they are proposed.
@@ -178,13 +179,12 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
       LeaseLeasesRequest request, StreamObserver<LeaseLeasesResponse> observer) {
     Reply<LeaseLeasesResponse> reply = Reply.to(observer);
     Context call = Context.current();
-    Executor loop = loops.current();
     lessor.leases(
-        loop,
+        loops.current(),
         new Lessor.Callback<>() {
           @Override
-          public void answered(List<LeaseId> answer) {
-            call.run(() -> list(answer, loop, reply));
+          public void answered(List<ListedLease> answer) {
+            call.run(() -> list(answer, reply));
           }
 
           @Override
@@ -194,17 +194,22 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
         });
   }
 
-  private void list(List<LeaseId> leases, Executor loop, Reply<LeaseLeasesResponse> reply) {
-    if (!CallAccount.current().tryCharge((long) leases.size() * LISTED_LEASE_BYTES)) {
+  private void list(List<ListedLease> leases, Reply<LeaseLeasesResponse> reply) {
+    if (CallAccount.current().tryCharge((long) leases.size() * LISTED_LEASE_BYTES)) {
+      scans.bulk().execute(() -> sortAndSend(leases, reply));
+    } else {
       reply.fail(GrpcErrors.TOO_MANY_REQUESTS);
-      return;
     }
-    access.authorizeLeases(
-        new RequiredAccess.Leases(Right.READ, leases),
-        scans.bulk(),
-        loop,
-        () -> reply.send(response(leases)),
-        reply::fail);
+  }
+
+  private void sortAndSend(List<ListedLease> leases, Reply<LeaseLeasesResponse> reply) {
+    if (!reply.isCancelled()) {
+      List<LeaseId> ids = leases.stream().sorted().map(ListedLease::id).toList();
+      access
+          .refusal(new RequiredAccess.Leases(Right.READ, ids))
+          .ifPresentOrElse(
+              why -> reply.fail(GrpcErrors.statusOf(why)), () -> reply.send(response(ids)));
+    }
   }
 
   private LeaseLeasesResponse response(List<LeaseId> leases) {

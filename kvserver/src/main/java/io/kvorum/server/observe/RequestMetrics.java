@@ -1,6 +1,7 @@
 package io.kvorum.server.observe;
 
 import io.kvorum.lease.LeaseId;
+import io.kvorum.lease.ListedLease;
 import io.kvorum.proto.command.LogCommand;
 import io.kvorum.server.apply.LeaseFailure;
 import io.kvorum.server.apply.Lessor;
@@ -161,7 +162,7 @@ public final class RequestMetrics {
       }
 
       @Override
-      public void leases(Executor loop, Callback<List<LeaseId>> callback) {
+      public void leases(Executor loop, Callback<List<ListedLease>> callback) {
         lessor.leases(loop, callback);
       }
     };

@@ -3,6 +3,7 @@ package io.kvorum.server.apply;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.lease.LeaseId;
+import io.kvorum.lease.ListedLease;
 import io.kvorum.proto.command.LogCommand;
 import io.kvorum.proto.command.MemberAttributes;
 import io.kvorum.proto.etcd.AlarmRequest;
@@ -64,7 +65,8 @@ class InstalledSnapshotTest {
 
     install();
 
-    assertThat(behind.leases.list()).containsExactly(new LeaseId(7));
+    assertThat(behind.leases.list().stream().sorted().map(ListedLease::id))
+        .containsExactly(new LeaseId(7));
     assertThat(behind.keys()).isEmpty();
     assertThat(behind.rejection(grant(7))).isInstanceOf(Rejection.LeaseExists.class);
     assertThat(behind.put("new", "2", 7)).isEqualTo(ahead.store.head() + 1);

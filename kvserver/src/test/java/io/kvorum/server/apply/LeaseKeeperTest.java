@@ -3,6 +3,7 @@ package io.kvorum.server.apply;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.lease.LeaseId;
+import io.kvorum.lease.ListedLease;
 import io.kvorum.proto.command.LogCommand;
 import io.kvorum.proto.etcd.LeaseGrantRequest;
 import io.kvorum.proto.etcd.LeaseRevokeRequest;
@@ -272,9 +273,11 @@ class LeaseKeeperTest {
     grant(7, 100);
     grant(8, 10);
 
-    assertThat(bench.leases.list()).containsExactly(new LeaseId(8), LEASE_7);
+    assertThat(bench.leases.list().stream().sorted().map(ListedLease::id))
+        .containsExactly(new LeaseId(8), LEASE_7);
     bench.follow(4);
-    assertThat(bench.leases.list()).containsExactly(LEASE_7, new LeaseId(8));
+    assertThat(bench.leases.list().stream().sorted().map(ListedLease::id))
+        .containsExactly(LEASE_7, new LeaseId(8));
   }
 
   private void restart() {

@@ -3,6 +3,7 @@ package io.kvorum.server.apply;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.lease.LeaseId;
+import io.kvorum.lease.ListedLease;
 import io.kvorum.proto.command.LogCommand;
 import io.kvorum.proto.etcd.LeaseGrantRequest;
 import io.kvorum.proto.etcd.LeaseRevokeRequest;
@@ -178,7 +179,7 @@ class LocalLessorTest {
 
   @Test
   void threadHasNoRoomOrHasEnded_requestFails() {
-    LeaseOutcomes<List<LeaseId>> listed = new LeaseOutcomes<>();
+    LeaseOutcomes<List<ListedLease>> listed = new LeaseOutcomes<>();
     for (int i = 0; i < Workbench.INBOX_REQUESTS + 1; i++) {
       lessor.leases(bench.loop, listed);
     }

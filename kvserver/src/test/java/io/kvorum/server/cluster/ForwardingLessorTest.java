@@ -3,6 +3,7 @@ package io.kvorum.server.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.lease.LeaseId;
+import io.kvorum.lease.ListedLease;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.server.LeaseOutcomes;
 import io.kvorum.server.ManualClock;
@@ -318,12 +319,12 @@ class ForwardingLessorTest {
 
   @Test
   void leases_areListedFromTheMembersOwnState() {
-    LeaseOutcomes<List<LeaseId>> listed = new LeaseOutcomes<>();
+    LeaseOutcomes<List<ListedLease>> listed = new LeaseOutcomes<>();
 
     lessor.leases(loop, listed);
     loop.runAll();
 
-    assertThat(listed.all).containsExactly(List.of(new LeaseId(99)));
+    assertThat(listed.all).containsExactly(List.of(new ListedLease(new LeaseId(99), 0)));
   }
 
   private static KeepAlive renewed(long ttlSeconds) {

@@ -1,6 +1,7 @@
 package io.kvorum.server.cluster;
 
 import io.kvorum.lease.LeaseId;
+import io.kvorum.lease.ListedLease;
 import io.kvorum.server.apply.LeaseFailure;
 import io.kvorum.server.apply.Lessor;
 import java.util.ArrayDeque;
@@ -35,7 +36,7 @@ final class HeldRequests implements Lessor {
   }
 
   @Override
-  public void leases(Executor loop, Callback<List<LeaseId>> callback) {
-    loop.execute(() -> callback.answered(List.of(new LeaseId(99))));
+  public void leases(Executor loop, Callback<List<ListedLease>> callback) {
+    loop.execute(() -> callback.answered(List.of(new ListedLease(new LeaseId(99), 0))));
   }
 }

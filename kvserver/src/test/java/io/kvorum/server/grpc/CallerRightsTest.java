@@ -12,6 +12,7 @@ import io.grpc.Status;
 import io.grpc.stub.MetadataUtils;
 import io.grpc.stub.StreamObserver;
 import io.kvorum.lease.LeaseId;
+import io.kvorum.lease.ListedLease;
 import io.kvorum.proto.etcd.Compare;
 import io.kvorum.proto.etcd.HashKVRequest;
 import io.kvorum.proto.etcd.KVGrpc;
@@ -236,7 +237,7 @@ class CallerRightsTest {
                         served
                             .as("alice", leases)
                             .leaseLeases(LeaseLeasesRequest.getDefaultInstance())));
-    served.lessor.<List<LeaseId>>next().answer(List.of(new LeaseId(7)));
+    served.lessor.<List<ListedLease>>next().answer(List.of(new ListedLease(new LeaseId(7), 0)));
     Future<Integer> allowed =
         Calls.start(
             () ->
@@ -244,7 +245,7 @@ class CallerRightsTest {
                     .as("alice", leases)
                     .leaseLeases(LeaseLeasesRequest.getDefaultInstance())
                     .getLeasesCount());
-    served.lessor.<List<LeaseId>>next().answer(List.of(new LeaseId(8)));
+    served.lessor.<List<ListedLease>>next().answer(List.of(new ListedLease(new LeaseId(8), 0)));
 
     assertThat(denied)
         .succeedsWithin(20, TimeUnit.SECONDS)

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import io.kvorum.lease.LeaseId;
+import io.kvorum.lease.ListedLease;
 import io.kvorum.proto.command.LogCommand;
 import io.kvorum.proto.etcd.LeaseGrantRequest;
 import io.kvorum.proto.etcd.LeaseGrantResponse;
@@ -277,13 +278,14 @@ class LeaseServiceTest {
   }
 
   @Test
-  void leases_listed_keepTheirOrder() throws Exception {
+  void leases_listed_areOrderedByDeadline() throws Exception {
     Future<LeaseLeasesResponse> answer =
         Calls.start(() -> leases.leaseLeases(LeaseLeasesRequest.getDefaultInstance()));
 
-    Asked<List<LeaseId>> asked = served.lessor.next();
+    Asked<List<ListedLease>> asked = served.lessor.next();
     long revision = served.put("a", "1");
-    asked.answer(List.of(new LeaseId(9), new LeaseId(-1)));
+    asked.answer(
+        List.of(new ListedLease(new LeaseId(-1), 70), new ListedLease(new LeaseId(9), 30)));
 
     assertThat(answer.get().getLeasesList())
         .containsExactly(

@@ -1,6 +1,7 @@
 package io.kvorum.server.grpc;
 
 import io.kvorum.lease.LeaseId;
+import io.kvorum.lease.ListedLease;
 import io.kvorum.server.apply.LeaseFailure;
 import io.kvorum.server.apply.Lessor;
 import java.util.List;
@@ -35,7 +36,7 @@ final class ScriptedLessor implements Lessor {
   }
 
   @Override
-  public void leases(Executor loop, Callback<List<LeaseId>> callback) {
+  public void leases(Executor loop, Callback<List<ListedLease>> callback) {
     asked.add(new Asked<>(List.of(), loop, callback));
   }
 

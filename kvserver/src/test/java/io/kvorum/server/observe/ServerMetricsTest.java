@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.kvorum.lease.LeaseId;
+import io.kvorum.lease.ListedLease;
 import io.kvorum.proto.command.ExpiredLease;
 import io.kvorum.proto.command.LeaseExpiry;
 import io.kvorum.proto.command.LogCommand;
@@ -177,7 +178,7 @@ class ServerMetricsTest {
                       LeaseId lease, Executor loop, Callback<TimeToLive> callback) {}
 
                   @Override
-                  public void leases(Executor loop, Callback<List<LeaseId>> callback) {}
+                  public void leases(Executor loop, Callback<List<ListedLease>> callback) {}
                 });
 
     lessor.keepAlive(new LeaseId(1), Runnable::run, new Ignored<>());
