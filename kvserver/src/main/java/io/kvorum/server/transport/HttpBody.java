@@ -30,6 +30,7 @@ public final class HttpBody {
 
   private ByteBuf waiting = Unpooled.EMPTY_BUFFER;
   private @Nullable Consumer<ByteBuffer> reader; // null unless one waits for more bytes
+  private boolean isReserved;
   private boolean isShowing;
   private boolean hasEnded;
   private boolean isDropped;
@@ -135,9 +136,27 @@ public final class HttpBody {
       return;
     }
     if (more.isReadable()) {
+      if (!reserve()) {
+        refusal.accept(HttpExchange.TOO_MANY_REQUESTS);
+        return;
+      }
       keep(more);
     }
     show();
+  }
+
+  /// Allocates the buffer for a body of known length at once, if the client has room for it and for
+  /// the decoded request. That way it is rejected early, instead of being evicted halfway.
+  private boolean reserve() {
+    long length = Math.min(HttpUtil.getContentLength(head, 0L), maxBytes);
+    if (!isReserved && length > 0) {
+      if (!ConnectionGate.accountOf(wire.context().channel()).admits(2 * length)) {
+        return false;
+      }
+      waiting = wire.context().alloc().directBuffer((int) length);
+    }
+    isReserved = true;
+    return true;
   }
 
   /// Copies the bytes, because a body can come in very small pieces. The buffer at least doubles

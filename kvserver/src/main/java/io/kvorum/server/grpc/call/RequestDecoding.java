@@ -10,6 +10,9 @@ import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.ServiceDescriptor;
 import io.grpc.Status;
+import io.grpc.health.v1.HealthGrpc;
+import io.kvorum.proto.etcd.ClusterGrpc;
+import io.kvorum.proto.etcd.LeaseGrpc;
 import io.kvorum.server.admission.CallAccount;
 import io.kvorum.server.auth.CallRule;
 import io.kvorum.server.auth.RequiredAccess;
@@ -31,6 +34,8 @@ import java.util.function.Supplier;
 /// The transport must allow larger messages than this class. Otherwise the transport refuses a
 /// message first, and the client sees a different error.
 final class RequestDecoding {
+  private static final String KEEP_ALIVE = LeaseGrpc.getLeaseKeepAliveMethod().getFullMethodName();
+
   private final int maxRequestBytes;
   private final AccessControl access;
 
@@ -74,6 +79,13 @@ final class RequestDecoding {
         (MethodDescriptor.Marshaller<?>) new RequestMarshaller(prototype, maxRequestBytes);
   }
 
+  /// Whether calls of a method are admitted even if their client is over its share.
+  private static boolean isForLiveness(MethodDescriptor<?, ?> method) {
+    return method.getFullMethodName().equals(KEEP_ALIVE)
+        || ClusterGrpc.SERVICE_NAME.equals(method.getServiceName())
+        || HealthGrpc.SERVICE_NAME.equals(method.getServiceName());
+  }
+
   /// Passes only decoded and allowed messages to a handler, and only allowed answers back.
   ///
   /// @param arrival what a message needs when it arrives
@@ -91,7 +103,7 @@ final class RequestDecoding {
         ServerCall<Decoded<Q>, A> call, Metadata headers) {
       CallAccount account = CallAccount.current();
       access.identify(account);
-      if (!account.connection().admits(0)) {
+      if (!account.connection().admits(0) && !isForLiveness(method)) {
         return CallChecks.refused(call, GrpcErrors.TOO_MANY_REQUESTS);
       }
       RevocableCall<Q, A> plain = new RevocableCall<>(call, method, judge(answer));

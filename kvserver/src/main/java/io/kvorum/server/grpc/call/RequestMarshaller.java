@@ -32,7 +32,9 @@ final class RequestMarshaller implements MethodDescriptor.Marshaller<Decoded<Mes
   /// operations. The parser refuses deeper messages, because it recurses.
   static final int MAX_MESSAGE_LEVELS = 2 * RequestChecks.MAX_TXN_LEVELS + 2;
 
-  private static final int FIRST_INFLATED_BYTES = 4 << 10;
+  /// A call that was admitted can always send a message this small. Otherwise a client that is over
+  /// its share would lose its keep-alives and watches along with the requests that caused it.
+  private static final int SMALL_BYTES = 1 << 10;
 
   private final Descriptor type;
   private final Parser<? extends Message> parser;
@@ -86,7 +88,7 @@ final class RequestMarshaller implements MethodDescriptor.Marshaller<Decoded<Mes
       if (length > maxBytes) {
         throw tooLarge(length).asException();
       }
-      int capacity = (int) Math.min(Math.max(2L * length, FIRST_INFLATED_BYTES), maxBytes + 1L);
+      int capacity = (int) Math.min(Math.max(2L * length, SMALL_BYTES), maxBytes + 1L);
       charge(account, capacity - length);
       bytes = Arrays.copyOf(bytes, capacity);
       length += stream.readNBytes(bytes, length, capacity - length);
@@ -96,7 +98,9 @@ final class RequestMarshaller implements MethodDescriptor.Marshaller<Decoded<Mes
   }
 
   private static void charge(CallAccount account, long bytes) throws StatusException {
-    if (!account.tryCharge(bytes)) {
+    if (bytes <= SMALL_BYTES) {
+      account.charge(bytes);
+    } else if (!account.tryCharge(bytes)) {
       throw GrpcErrors.TOO_MANY_REQUESTS.asException();
     }
   }

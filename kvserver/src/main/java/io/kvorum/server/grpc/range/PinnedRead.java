@@ -154,10 +154,15 @@ final class PinnedRead implements AutoCloseable {
     return new SizedRange(size, rows, () -> whole(point.range(query)));
   }
 
-  private List<KeyValue> next(RangeCursor cursor) {
+  /// Throws [CallGone] if the call has ended.
+  void abortIfGone() {
     if (gone.getAsBoolean()) {
       throw new CallGone();
     }
+  }
+
+  private List<KeyValue> next(RangeCursor cursor) {
+    abortIfGone();
     return cursor.next(CHUNK_ROWS, SMALL_ANSWER_BYTES);
   }
 

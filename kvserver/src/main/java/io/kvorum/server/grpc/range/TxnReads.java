@@ -64,7 +64,7 @@ public final class TxnReads {
 
   private Sized<Answer<TxnResponse>> sized(PinnedRead read, TxnRequest request) {
     ReadTxn pinned = read.state();
-    boolean succeeded = TxnCompares.holdAt(pinned.at(0), request, () -> {});
+    boolean succeeded = TxnCompares.holdAt(pinned.at(0), request, read::abortIfGone);
     List<RequestOp> operations = succeeded ? request.getSuccessList() : request.getFailureList();
     meter.accept(operations.size());
     List<SizedRange> ranges = new ArrayList<>(operations.size());
