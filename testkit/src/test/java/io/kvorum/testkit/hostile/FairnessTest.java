@@ -65,21 +65,23 @@ class FairnessTest {
     }
   }
 
+  /// A client that had to wait for each Txn would get in at most one round per Txn.
   @ParameterizedTest
   @EnumSource(names = {"READ_ONLY_COMPARES", "WRITING_COMPARES"})
-  void longTxnRunning_keepAliveAndSmallRead_completeBeforeIt(Attack attack) throws Exception {
+  void longTxnsInARow_keepAlivesAndSmallReads_overtakeThem(Attack attack) throws Exception {
     try (WellBehavedClient client = new WellBehavedClient(testbed, member, Duration.ofMinutes(5))) {
       client.keepAlive(); // loads the classes of both calls
       client.list();
       try (Attacker attacker = testbed.attack(member, User.PERMITTED, attack)) {
         attacker.awaitDelivered();
 
-        for (int i = 0; i < 3; i++) {
+        int rounds = 0;
+        for (; attacker.endedCalls() < 16; rounds++) {
           client.keepAlive();
           client.list();
         }
 
-        assertThat(attacker.responseBytes()).as("bytes of Txn responses so far").isZero();
+        assertThat(rounds).isGreaterThan(24);
       }
     }
   }

@@ -136,6 +136,9 @@ class HostileSoakTest {
             attackers.get(i).endedCalls(),
             attackers.get(i).responseBytes());
       }
+      System.out.printf(
+          "round %d: worst latency in ms per member: %s%n",
+          rounds.size(), clients.stream().map(WellBehavedClient::takeRecentWorstMillis).toList());
     }
   }
 

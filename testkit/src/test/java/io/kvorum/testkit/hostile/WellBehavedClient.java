@@ -28,6 +28,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicLong;
 
 /// A client that the attacks must not harm. It has its own user and one connection, from the same
 /// address as the attackers. It holds a lease with a key, and watches another key that it writes.
@@ -45,6 +46,7 @@ final class WellBehavedClient implements AutoCloseable {
   private final BlockingClientCall<WatchRequest, WatchResponse> watch;
   private final List<Loop> loops = new ArrayList<>();
   private final Map<String, Long> worstMillis = new ConcurrentSkipListMap<>();
+  private final AtomicLong recentWorstMillis = new AtomicLong();
   private final CompletableFuture<Void> failure = new CompletableFuture<>();
 
   private interface Step {
@@ -123,7 +125,9 @@ final class WellBehavedClient implements AutoCloseable {
             while (true) {
               long startNanos = System.nanoTime();
               step.run();
-              worstMillis.merge(name, (System.nanoTime() - startNanos) / 1_000_000, Math::max);
+              long millis = (System.nanoTime() - startNanos) / 1_000_000;
+              worstMillis.merge(name, millis, Math::max);
+              recentWorstMillis.accumulateAndGet(millis, Math::max);
               rounds.release();
               Thread.sleep(PAUSE);
             }
@@ -150,6 +154,11 @@ final class WellBehavedClient implements AutoCloseable {
   /// The highest latency so far of each kind of call.
   Map<String, Long> worstMillis() {
     return worstMillis;
+  }
+
+  /// The highest latency of any call since this method was last called.
+  long takeRecentWorstMillis() {
+    return recentWorstMillis.getAndSet(0);
   }
 
   @Override
