@@ -1,9 +1,11 @@
 package io.kvorum.server.admission;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -92,22 +94,26 @@ public final class ClientBudget {
   ///   in the middle of an allocation, so it must only schedule the close
   public ConnectionAccount open(String address, Runnable disconnect) {
     Tenant tenant = new Tenant.Anonymous(address);
+    ConnectionAccount account;
+    List<Eviction> evicted = new ArrayList<>(0);
     synchronized (lock) {
       if (shares.size() > 2 * slots.open) {
         shares.values().removeIf(share -> share.connections.isEmpty() && share.bytes.get() == 0);
       }
       Share share = shares.computeIfAbsent(tenant, Share::new);
-      ConnectionAccount account =
+      account =
           new ConnectionAccount(this, new ClientId(tenant, ++slots.lastId), share, disconnect);
       join(share, account);
       if (slots.open > maxConnections) {
-        freeSlot(true, account);
+        evicted.add(freeSlotFor(account));
       }
-      return account;
     }
+    evicted.forEach(Eviction::carryOut);
+    return account;
   }
 
   void move(ConnectionAccount account, Tenant tenant) {
+    List<Eviction> evicted = new ArrayList<>(0);
     synchronized (lock) {
       if (account.isClosed()) {
         return;
@@ -117,9 +123,10 @@ public final class ClientBudget {
       account.moveTo(tenant, share);
       join(share, account);
       if (slots.authenticated > maxConnections - maxConnections / ANONYMOUS_RESERVE_DIVISOR) {
-        freeSlot(false, account);
+        evicted.add(freeSlotFor(account));
       }
     }
+    evicted.forEach(Eviction::carryOut);
   }
 
   void close(ConnectionAccount account) {
@@ -146,12 +153,13 @@ public final class ClientBudget {
     slots.authenticated -= share.isAnonymous ? 0 : 1;
   }
 
+  /// Anonymous and authenticated connections only displace their own kind.
   @GuardedBy("lock")
-  private void freeSlot(boolean isAnonymous, ConnectionAccount newcomer) {
+  private Eviction freeSlotFor(ConnectionAccount newcomer) {
     Share own = newcomer.share();
     ToLongFunction<Share> others = share -> share.connections.size() - (share.equals(own) ? 1 : 0);
-    evict(
-        heaviest(isAnonymous, others).stream()
+    return evict(
+        heaviest(own.isAnonymous, others).stream()
             .flatMap(share -> share.connections.stream())
             .filter(account -> !account.equals(newcomer))
             .min(Comparator.comparingLong(ConnectionAccount::value))
@@ -197,17 +205,21 @@ public final class ClientBudget {
     if (usedBytes.get() <= limitBytes || cause.isClosed()) {
       return;
     }
+    List<Eviction> evicted = new ArrayList<>();
     synchronized (lock) {
       while (usedBytes.get() - closingBytes.get() > limitBytes && !cause.isClosed()) {
-        evict(payer(cause.share(), Share::openBytes).largest().orElse(cause), "out of memory");
+        Share payer = payer(cause.share(), Share::openBytes);
+        evicted.add(evict(payer.largest().orElse(cause), "out of memory"));
       }
       // An evicted connection frees its memory a little later. Its tenant must not outrun that.
       if (usedBytes.get() > limitBytes + limitBytes / 4
+          && !cause.isClosed()
           && cause.chargedBytes() > MIN_SHARE_BYTES / 8
           && payer(cause.share(), share -> share.bytes.get()).equals(cause.share())) {
-        evict(cause, "out of memory");
+        evicted.add(evict(cause, "out of memory"));
       }
     }
+    evicted.forEach(Eviction::carryOut);
   }
 
   /// Returns the tenant that has to give way when `claimant` needs memory.
@@ -231,18 +243,22 @@ public final class ClientBudget {
   }
 
   @GuardedBy("lock")
-  private void evict(ConnectionAccount victim, String reason) {
-    if (victim.isClosed()) {
-      return;
-    }
-    log.atWarn()
-        .addKeyValue("client", victim.client().tenant())
-        .addKeyValue("bytes", victim.chargedBytes())
-        .addKeyValue("reason", reason)
-        .log("evicted a client connection");
+  private Eviction evict(ConnectionAccount victim, String reason) {
     evictions.incrementAndGet();
     close(victim);
-    victim.disconnect();
+    return new Eviction(victim, victim.chargedBytes(), reason);
+  }
+
+  /// The part of an eviction that must not happen under the lock.
+  private record Eviction(ConnectionAccount victim, long bytes, String reason) {
+    void carryOut() {
+      victim.disconnect();
+      log.atWarn()
+          .addKeyValue("client", victim.client().tenant())
+          .addKeyValue("bytes", bytes)
+          .addKeyValue("reason", reason)
+          .log("evicted a client connection");
+    }
   }
 
   long softLimitBytes() {

@@ -20,17 +20,24 @@ import java.util.function.LongSupplier;
 /// Each connection gets one socket read per iteration of the loop, sized so that processing it
 /// takes about a millisecond. A connection that overruns this, for example with highly compressed
 /// requests, is suspended. Suspended connections resume in fair order, one per iteration, so
-/// together they delay the others by one read at most.
+/// together they delay the others by one read at most. After a gross overrun they also pause for as
+/// long as it took, which leaves half of the time to everyone else.
 ///
 /// Owned by the event loop.
 final class ReadScheduler {
   private static final long QUANTUM_NANOS = 1_000_000;
-  private static final int MIN_READ_BYTES = 4 << 10;
+
+  /// Overruns below this are more likely a garbage collection or a context switch.
+  private static final long GROSS_OVERRUN_NANOS = 10 * QUANTUM_NANOS;
+
+  private static final long MAX_PAUSE_NANOS = 100 * QUANTUM_NANOS;
+  private static final int MIN_READ_BYTES = 2 << 10;
   private static final int MAX_READ_BYTES = 128 << 10;
 
   private final EventLoop loop;
   private final LongSupplier nanoClock;
   private final FairQueue<Reader> suspended = new FairQueue<>();
+  private long pauseNanos; // before the next connection resumes
 
   ReadScheduler(EventLoop loop, LongSupplier nanoClock) {
     this.loop = loop;
@@ -45,6 +52,9 @@ final class ReadScheduler {
   }
 
   private void suspend(Reader reader) {
+    if (reader.spentNanos > GROSS_OVERRUN_NANOS) {
+      pauseNanos = Math.min(reader.spentNanos, MAX_PAUSE_NANOS);
+    }
     if (suspended.isEmpty()) {
       resumeAfterPoll();
     }
@@ -57,6 +67,11 @@ final class ReadScheduler {
   }
 
   private void resumeNext() {
+    if (pauseNanos > 0) {
+      var _ = loop.schedule(this::resumeNext, pauseNanos, TimeUnit.NANOSECONDS);
+      pauseNanos = 0;
+      return;
+    }
     FairQueue<Reader>.Entry next = suspended.take();
     suspended.complete(next, next.item().spentNanos);
     if (!suspended.isEmpty()) {
@@ -70,7 +85,8 @@ final class ReadScheduler {
     private final Channel channel;
     private final ConnectionAccount account;
     private int maxReadBytes = MIN_READ_BYTES;
-    private long spentNanos; // in this iteration of the loop
+    private int readBytes; // in this iteration of the loop
+    private long spentNanos; // on these bytes
     private boolean isSuspended;
     private boolean wasAutoRead;
     private boolean isReadPending;
@@ -88,6 +104,7 @@ final class ReadScheduler {
         Farewell.cut(channel);
         return;
       }
+      readBytes += ((ByteBuf) message).readableBytes();
       long startNanos = nanoClock.getAsLong();
       context.fireChannelRead(message);
       spentNanos += nanoClock.getAsLong() - startNanos;
@@ -101,8 +118,11 @@ final class ReadScheduler {
 
     @Override
     public void channelReadComplete(ChannelHandlerContext context) {
-      long fittingBytes = maxReadBytes * QUANTUM_NANOS / Math.max(spentNanos, QUANTUM_NANOS / 2);
-      maxReadBytes = Math.clamp(fittingBytes, MIN_READ_BYTES, MAX_READ_BYTES);
+      if (spentNanos > QUANTUM_NANOS || readBytes >= maxReadBytes) {
+        long fittingBytes = readBytes * QUANTUM_NANOS / Math.max(spentNanos, QUANTUM_NANOS / 2);
+        maxReadBytes = Math.clamp(fittingBytes, MIN_READ_BYTES, MAX_READ_BYTES);
+      }
+      readBytes = 0;
       if (!isSuspended) {
         spentNanos = 0;
       }
