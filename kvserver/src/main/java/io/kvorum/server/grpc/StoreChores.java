@@ -15,7 +15,7 @@ public final class StoreChores {
   private final AtomicBoolean defragmenting = new AtomicBoolean();
 
   /// @param scans runs reads of the whole store one after the other, and rejects them if too many
-  ///   wait. It must not use the threads `range-n`: a few hashes would block all large reads
+  ///   wait. It must not use the read threads: a few hashes would block all large reads
   /// @param background runs work that may take minutes and that no client waits for
   /// @param defragmentation rewrites the files of the store without dead rows
   public StoreChores(

@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
 /// out which user that is.
 ///
 /// [CallChecks] puts the caller into the gRPC context of the call. All callbacks of unary and
-/// streaming calls run in this context. [ConfirmedReads] and the threads `range-n` take it over, so
-/// the caller is still known when a command is proposed or a read runs.
+/// streaming calls run in this context. [ConfirmedReads] and the read threads take it over, so the
+/// caller is still known when a command is proposed or a read runs.
 ///
 /// @param token the token that the client received when it logged in
 /// @param commonName the name in the certificate of the connection, if certificates identify users

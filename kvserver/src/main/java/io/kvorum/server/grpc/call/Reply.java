@@ -12,8 +12,8 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 
 /// Answers one unary call, once, with a message or with an error. If the client has cancelled the
-/// call, nothing is sent. One thread may use it at a time: the event loop of the call, or the
-/// thread `range-n` that reads for the call.
+/// call, nothing is sent. One thread may use it at a time: the event loop of the call, or the pool
+/// thread that reads for the call.
 public final class Reply<A> {
   /// Whether the call has ended, and which action waits for its end.
   private sealed interface End {

@@ -4,7 +4,8 @@
 /// [ClientServices] wraps each service in three layers: [CallCounting] counts the call,
 /// [CallChecks] checks its metadata and records its [Caller], and [RequestDecoding] decodes its
 /// requests within the limits. A service answers a unary call through a [Reply]. [Writes] proposes
-/// commands, and [ConfirmedReads] runs reads once they are linearizable.
+/// commands, which pass [WriteAuthorization] and [WriteAdmission] on their way to the log.
+/// [ConfirmedReads] runs reads once they are linearizable.
 ///
 /// [AccessControl] finds out which user makes a call, and judges what he wants to see.
 /// [StreamReader] does that for streams that last.
