@@ -82,12 +82,10 @@ final class SnapshotCommand {
 
   private static FileChannel open(Path part, String name) {
     try {
+      Files.deleteIfExists(part); // a leftover may have another mode, or other hard links
       return FileChannel.open(
           part,
-          Set.of(
-              StandardOpenOption.CREATE,
-              StandardOpenOption.TRUNCATE_EXISTING,
-              StandardOpenOption.WRITE),
+          Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE),
           PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
     } catch (IOException e) {
       throw failure("could not open " + name + " (open " + name + ": " + reason(e) + ")");

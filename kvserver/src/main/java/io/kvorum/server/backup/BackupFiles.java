@@ -1,6 +1,7 @@
 package io.kvorum.server.backup;
 
 import io.kvorum.mvcc.checkpoint.LargeFile;
+import io.kvorum.raft.log.PrivateFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.channels.FileChannel;
@@ -48,7 +49,7 @@ public final class BackupFiles {
   /// Returns the path for a backup that is not complete yet. There is no such file, but the
   /// directory exists.
   Path draft() throws IOException {
-    Files.createDirectories(directory);
+    PrivateFiles.createDirectories(directory);
     Path draft = directory.resolve(member + ".db.part");
     Files.deleteIfExists(draft);
     return draft;

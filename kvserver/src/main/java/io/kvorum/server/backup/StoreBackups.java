@@ -7,6 +7,7 @@ import io.kvorum.mvcc.checkpoint.StoreCheckpoint;
 import io.kvorum.mvcc.rocks.StorageFailure;
 import io.kvorum.mvcc.rocks.StoreUnusable;
 import io.kvorum.raft.log.DirectoryFiles;
+import io.kvorum.raft.log.PrivateFiles;
 import io.kvorum.raft.snapshot.SnapshotFolder;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
@@ -18,11 +19,9 @@ import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.Objects;
-import java.util.Set;
 import java.util.concurrent.Semaphore;
 
 /// Writes backups of a store that is in use (decision 36). Safe for any thread that may block.
@@ -70,10 +69,7 @@ public final class StoreBackups implements BackupSource {
     Path directory = Objects.requireNonNull(file.toAbsolutePath().getParent());
     requireRoom(directory);
     try (FileChannel channel =
-        FileChannel.open(
-            file,
-            Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE),
-            PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")))) {
+        PrivateFiles.open(file, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
       try {
         OutputStream out = LargeFile.output(channel);
         ByteString digest = sendTo(new FileTarget(out, Files.getFileStore(directory)));

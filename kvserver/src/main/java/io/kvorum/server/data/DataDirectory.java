@@ -1,5 +1,6 @@
 package io.kvorum.server.data;
 
+import io.kvorum.raft.log.PrivateFiles;
 import io.kvorum.raft.snapshot.SnapshotFolder;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
@@ -8,7 +9,6 @@ import java.nio.channels.OverlappingFileLockException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -113,9 +113,20 @@ final class DataDirectory implements AutoCloseable {
       requireBoth(directory);
     }
     SnapshotFolder.deleteTree(directory.temporary());
-    Files.createDirectories(directory.temporary());
-    Files.createDirectories(directory.wal());
+    PrivateFiles.createDirectories(directory.temporary());
+    PrivateFiles.createDirectories(directory.wal());
+    restrict(wal);
     return directory;
+  }
+
+  /// Closes an existing log directory to other users. Its segments may be readable by everybody,
+  /// and with `--wal-dir` the mode of `member` does not protect them.
+  private static void restrict(Path wal) {
+    try {
+      PrivateFiles.restrict(wal);
+    } catch (IOException e) {
+      log.atWarn().addKeyValue("error", e).log("cannot set the mode of the log directory to 700");
+    }
   }
 
   /// Refuses a log or a database that is not a directory. A member never creates such a file, and
@@ -161,8 +172,7 @@ final class DataDirectory implements AutoCloseable {
 
   private static void prepare(Path dataDirectory, Path member) throws IOException, DataFailure {
     if (!Files.exists(dataDirectory)) {
-      Files.createDirectories(dataDirectory);
-      ownerOnly(dataDirectory);
+      PrivateFiles.createDirectories(dataDirectory);
     }
     if (!Files.isDirectory(dataDirectory)) {
       throw new DataFailure("data directory " + dataDirectory + " is not a directory");
@@ -188,23 +198,15 @@ final class DataDirectory implements AutoCloseable {
                       .log("found invalid file under data directory"));
     }
     if (!Files.exists(member)) {
-      Files.createDirectory(member);
-      ownerOnly(member);
+      PrivateFiles.createDirectories(member);
       syncDirectory(dataDirectory);
-    }
-  }
-
-  /// Keeps other users of the machine away.
-  static void ownerOnly(Path directory) throws IOException {
-    if (Files.getFileStore(directory).supportsFileAttributeView("posix")) {
-      Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwx------"));
     }
   }
 
   /// Opens a file, and locks it until it is closed or the process ends.
   static FileChannel lock(Path file) throws IOException, DataFailure {
     FileChannel channel =
-        FileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+        PrivateFiles.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
     try {
       FileLock lock = channel.tryLock();
       if (lock != null) {

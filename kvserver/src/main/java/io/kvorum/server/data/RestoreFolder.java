@@ -1,5 +1,6 @@
 package io.kvorum.server.data;
 
+import io.kvorum.raft.log.PrivateFiles;
 import io.kvorum.raft.snapshot.SnapshotFolder;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
@@ -56,16 +57,13 @@ final class RestoreFolder implements AutoCloseable {
     if (logDirectory.isPresent() && !isFree(logDirectory.get(), folder)) {
       throw new DataFailure("wal-dir \"" + logDirectory.get() + "\" exists");
     }
-    Files.createDirectories(folder);
-    if (isNew) {
-      DataDirectory.ownerOnly(dataDirectory);
-    }
+    PrivateFiles.createDirectories(folder);
     RestoreFolder opened =
         new RestoreFolder(
             dataDirectory, logDirectory, DataDirectory.lock(folder.resolve("LOCK")), isNew);
     try {
       opened.deleteFiles();
-      Files.writeString(folder.resolve(MARK), UUID.randomUUID().toString());
+      PrivateFiles.writeString(folder.resolve(MARK), UUID.randomUUID().toString());
       return opened;
     } catch (Throwable failure) {
       opened.close();

@@ -1,6 +1,7 @@
 package io.kvorum.server.data;
 
 import io.kvorum.raft.log.LogIdentity;
+import io.kvorum.raft.log.PrivateFiles;
 import io.kvorum.raft.membership.MemberId;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -127,12 +128,9 @@ record StoreIdentity(long clusterId, MemberId memberId, UUID storeUuid, State st
   void writeInto(Path directory) throws IOException {
     Path file = directory.resolve(FILE_NAME);
     Path aside = directory.resolve(FILE_NAME + ".tmp");
+    Files.deleteIfExists(aside);
     try (FileChannel channel =
-        FileChannel.open(
-            aside,
-            StandardOpenOption.CREATE,
-            StandardOpenOption.WRITE,
-            StandardOpenOption.TRUNCATE_EXISTING)) {
+        PrivateFiles.open(aside, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
       ByteBuffer bytes = ByteBuffer.wrap(text().getBytes(StandardCharsets.UTF_8));
       while (bytes.hasRemaining()) {
         channel.write(bytes);

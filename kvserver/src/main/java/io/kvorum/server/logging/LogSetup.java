@@ -11,12 +11,12 @@ import ch.qos.logback.core.encoder.EncoderBase;
 import ch.qos.logback.core.rolling.RollingFileAppender;
 import ch.qos.logback.core.rolling.SizeAndTimeBasedRollingPolicy;
 import ch.qos.logback.core.util.FileSize;
+import io.kvorum.raft.log.PrivateFiles;
 import io.kvorum.server.config.MemberConfig;
 import io.kvorum.server.config.MemberConfig.LogOutput;
 import io.kvorum.server.config.MemberConfig.LogRotation;
 import io.kvorum.server.config.Words;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Optional;
@@ -75,14 +75,19 @@ public final class LogSetup {
   /// Checks the file here, because Logback would drop the lines without an error.
   private static void requireWritable(Path path) throws LogFailure {
     try {
-      Path folder = path.toAbsolutePath().getParent();
-      if (folder != null) {
-        Files.createDirectories(folder);
-      }
-      Files.newOutputStream(path, StandardOpenOption.CREATE, StandardOpenOption.APPEND).close();
+      createIfMissing(path);
     } catch (IOException e) {
       throw new LogFailure("cannot write log output " + path + ": " + Words.of(e), e);
     }
+  }
+
+  /// Creates a log file before Logback does, which would leave its mode to the umask.
+  private static void createIfMissing(Path path) throws IOException {
+    Path folder = path.toAbsolutePath().getParent();
+    if (folder != null) {
+      PrivateFiles.createDirectories(folder);
+    }
+    PrivateFiles.open(path, StandardOpenOption.CREATE, StandardOpenOption.APPEND).close();
   }
 
   private static Level levelOf(MemberConfig.LogLevel level) {
@@ -118,7 +123,14 @@ public final class LogSetup {
 
   private static OutputStreamAppender<ILoggingEvent> rotating(
       LoggerContext context, Path path, LogRotation rules) {
-    RollingFileAppender<ILoggingEvent> appender = new RollingFileAppender<>();
+    RollingFileAppender<ILoggingEvent> appender =
+        new RollingFileAppender<>() {
+          @Override
+          public void openFile(String name) throws IOException {
+            createIfMissing(Path.of(name));
+            super.openFile(name);
+          }
+        };
     appender.setContext(context);
     appender.setFile(path.toString());
     SizeAndTimeBasedRollingPolicy<ILoggingEvent> policy = new SizeAndTimeBasedRollingPolicy<>();

@@ -1,13 +1,12 @@
 package io.kvorum.server.tls;
 
+import io.kvorum.raft.log.PrivateFiles;
 import io.kvorum.server.config.MemberConfig.TlsConfig;
 import java.io.IOException;
 import java.math.BigInteger;
 import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
-import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.security.GeneralSecurityException;
 import java.security.KeyPair;
 import java.security.KeyPairGenerator;
@@ -18,6 +17,7 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.Base64;
 import java.util.List;
+import java.util.Objects;
 import javax.security.auth.x500.X500Principal;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -50,14 +50,15 @@ final class SelfSignedCertificate {
     log.atWarn()
         .addKeyValue("certificate-validity-bound-not-after", end)
         .log("automatically generate certificates");
-    Files.createDirectories(files.certificate().toAbsolutePath().getParent());
+    PrivateFiles.createDirectories(
+        Objects.requireNonNull(files.certificate().toAbsolutePath().getParent()));
     try {
       KeyPairGenerator keys = KeyPairGenerator.getInstance("EC");
       // BoringSSL's clients do not accept signatures with the larger P-521.
       keys.initialize(new ECGenParameterSpec("secp256r1"));
       KeyPair pair = keys.generateKeyPair();
-      writeKey(files.key(), pem("PRIVATE KEY", pair.getPrivate().getEncoded()));
-      Files.writeString(
+      PrivateFiles.writeString(files.key(), pem("PRIVATE KEY", pair.getPrivate().getEncoded()));
+      PrivateFiles.writeString(
           files.certificate(),
           pem("CERTIFICATE", signed(pair, Der.sequence(Der.time(begin), Der.time(end)), wanted)));
     } catch (GeneralSecurityException e) {
@@ -103,13 +104,6 @@ final class SelfSignedCertificate {
     } catch (IllegalArgumentException _) {
       return Der.implicit(DNS_NAME, host.getBytes(StandardCharsets.US_ASCII));
     }
-  }
-
-  private static void writeKey(Path file, String key) throws IOException {
-    Files.deleteIfExists(file);
-    Files.createFile(
-        file, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
-    Files.writeString(file, key);
   }
 
   private static String pem(String type, byte[] content) {

@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
@@ -174,5 +175,17 @@ class DataDirectoryTest {
     Files.writeString(root, "not a directory");
 
     assertThatThrownBy(this::open).isInstanceOf(DataFailure.class);
+  }
+
+  @Test
+  void logDirectoryReadableByOthers_opened_becomesPrivate() throws Exception {
+    found();
+    Path wal = root.resolve("member/wal");
+    Files.setPosixFilePermissions(wal, PosixFilePermissions.fromString("rwxr-xr-x"));
+
+    open().close();
+
+    assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(wal)))
+        .isEqualTo("rwx------");
   }
 }

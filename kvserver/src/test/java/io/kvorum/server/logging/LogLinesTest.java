@@ -10,6 +10,7 @@ import io.kvorum.server.config.MemberConfig.LogOutput;
 import io.kvorum.server.config.MemberConfig.LogRotation;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -138,6 +139,8 @@ class LogLinesTest {
     try (Stream<Path> files = Files.list(directory)) {
       assertThat(files.count()).isGreaterThan(1);
     }
+    assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(file)))
+        .isEqualTo("rw-------");
   }
 
   @Test

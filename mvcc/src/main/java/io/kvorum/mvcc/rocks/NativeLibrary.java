@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.stream.Stream;
 import org.rocksdb.NativeLibraryLoader;
@@ -35,7 +36,7 @@ public final class NativeLibrary {
   /// Loads the library unless this JVM has loaded it already.
   static void load(Path directory) {
     try {
-      Files.createDirectories(directory);
+      Files.createDirectories(directory, PosixFilePermissions.asFileAttribute(StateDb.OWNER_ONLY));
       Path own = Files.createTempDirectory(directory, "kvorum-rocksdb-");
       try {
         NativeLibraryLoader.getInstance().loadLibrary(own.toString());

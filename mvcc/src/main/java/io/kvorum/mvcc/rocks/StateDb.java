@@ -8,11 +8,14 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermission;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
@@ -47,6 +50,9 @@ public final class StateDb implements AutoCloseable {
 
   private static final int FILES_BEFORE_MERGE = 16;
 
+  /// The mode of directories. RocksDB has no option for the mode of its files (decision 41).
+  static final Set<PosixFilePermission> OWNER_ONLY = PosixFilePermissions.fromString("rwx------");
+
   private final RocksDB db;
   private final DbFiles files;
   private final List<ColumnFamilyHandle> handles;
@@ -79,7 +85,7 @@ public final class StateDb implements AutoCloseable {
   public static StateDb open(Path directory, StateDbOptions options) {
     NativeLibrary.load(options.nativeLibraryDirectory());
     try {
-      Files.createDirectories(directory);
+      Files.createDirectories(directory, PosixFilePermissions.asFileAttribute(OWNER_ONLY));
     } catch (IOException e) {
       throw unreadable(directory, e);
     }
@@ -358,8 +364,11 @@ public final class StateDb implements AutoCloseable {
   public void checkpoint(Path directory) {
     try (Checkpoint checkpoint = Checkpoint.create(db)) {
       checkpoint.createCheckpoint(directory.toString());
+      Files.setPosixFilePermissions(directory, OWNER_ONLY);
     } catch (RocksDBException e) {
       throw StorageFailure.of("checkpoint", e);
+    } catch (IOException e) {
+      throw unreadable(directory, e);
     }
   }
 

@@ -32,7 +32,7 @@ public final class DirectoryFiles implements LogFiles {
   /// Uses the files of `directory`. If it is missing, it is created durably.
   public static DirectoryFiles at(Path directory) throws IOException {
     if (!Files.isDirectory(directory)) {
-      Files.createDirectories(directory);
+      PrivateFiles.createDirectories(directory);
       Path parent = directory.toAbsolutePath().getParent();
       if (parent != null) {
         force(parent);
@@ -43,7 +43,7 @@ public final class DirectoryFiles implements LogFiles {
 
   @Override
   public AutoCloseableLock lock(String name) throws IOException {
-    FileChannel channel = FileChannel.open(directory.resolve(name), CREATE, WRITE);
+    FileChannel channel = PrivateFiles.open(directory.resolve(name), CREATE, WRITE);
     try {
       FileLock lock = tryLock(channel);
       if (lock != null) {
@@ -75,7 +75,7 @@ public final class DirectoryFiles implements LogFiles {
 
   @Override
   public LogFile create(String name) throws IOException {
-    return new ChannelFile(FileChannel.open(directory.resolve(name), CREATE_NEW, READ, WRITE));
+    return new ChannelFile(PrivateFiles.open(directory.resolve(name), CREATE_NEW, READ, WRITE));
   }
 
   @Override

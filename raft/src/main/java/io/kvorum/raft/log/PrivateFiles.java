@@ -1,0 +1,42 @@
+package io.kvorum.raft.log;
+
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.OpenOption;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermission;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.Set;
+
+/// Creates files and directories that only their owner can access, whatever the umask is (decision
+/// 41). The mode is set on creation, so there is no moment at which another user could open them.
+public final class PrivateFiles {
+  private static final Set<PosixFilePermission> DIRECTORY =
+      PosixFilePermissions.fromString("rwx------");
+  private static final Set<PosixFilePermission> FILE = PosixFilePermissions.fromString("rw-------");
+
+  private PrivateFiles() {}
+
+  /// Creates a directory and its missing parents with mode 700. Existing ones keep their mode.
+  public static void createDirectories(Path directory) throws IOException {
+    Files.createDirectories(directory, PosixFilePermissions.asFileAttribute(DIRECTORY));
+  }
+
+  /// Sets the mode of an existing directory to 700.
+  public static void restrict(Path directory) throws IOException {
+    Files.setPosixFilePermissions(directory, DIRECTORY);
+  }
+
+  /// Opens a file. If `options` create it, it gets mode 600.
+  public static FileChannel open(Path file, OpenOption... options) throws IOException {
+    return FileChannel.open(file, Set.of(options), PosixFilePermissions.asFileAttribute(FILE));
+  }
+
+  /// Writes `text` to a new file with mode 600. An existing file is unlinked, not overwritten.
+  public static void writeString(Path file, String text) throws IOException {
+    Files.deleteIfExists(file);
+    Files.createFile(file, PosixFilePermissions.asFileAttribute(FILE));
+    Files.writeString(file, text);
+  }
+}
