@@ -1,5 +1,6 @@
 package io.kvorum.server.data;
 
+import io.kvorum.raft.log.DirectoryFiles;
 import io.kvorum.raft.log.PrivateFiles;
 import io.kvorum.raft.snapshot.SnapshotFolder;
 import java.io.IOException;
@@ -32,6 +33,11 @@ final class DataDirectory implements AutoCloseable {
   /// The directory of everything that a member has.
   static final String MEMBER = "member";
 
+  /// An empty file that keeps etcd from starting. etcd deletes a log directory that has no `*.wal`
+  /// file, and refuses one in which no such file has a name that it can parse (decision 41).
+  static final String ETCD_GUARD = "kvorum.wal";
+
+  private static final String WAL = "wal";
   private static final String DATABASE = "db";
   private static final Pattern INSTALLED = Pattern.compile(DATABASE + "-[0-9a-f]{16}");
 
@@ -68,7 +74,7 @@ final class DataDirectory implements AutoCloseable {
   static DataDirectory open(Path dataDirectory, Optional<Path> walDirectory, Founding founding)
       throws DataFailure {
     Path member = dataDirectory.resolve(MEMBER);
-    Path wal = walDirectory.orElse(member.resolve("wal"));
+    Path wal = walDirectory.orElse(member.resolve(WAL));
     try {
       prepare(dataDirectory, member);
       FileChannel lockFile = lock(member.resolve("LOCK"));
@@ -114,9 +120,19 @@ final class DataDirectory implements AutoCloseable {
     }
     SnapshotFolder.deleteTree(directory.temporary());
     PrivateFiles.createDirectories(directory.temporary());
-    PrivateFiles.createDirectories(directory.wal());
+    guardAgainstEtcd(wal);
+    guardAgainstEtcd(member.resolve(WAL)); // where an etcd without --wal-dir looks
     restrict(wal);
     return directory;
+  }
+
+  /// Creates a log directory and its [#ETCD_GUARD] durably, unless they exist.
+  private static void guardAgainstEtcd(Path wal) throws IOException {
+    if (!Files.exists(wal.resolve(ETCD_GUARD))) {
+      DirectoryFiles files = DirectoryFiles.at(wal);
+      files.create(ETCD_GUARD).close();
+      files.forceDirectory();
+    }
   }
 
   /// Closes an existing log directory to other users. Its segments may be readable by everybody,
@@ -304,7 +320,7 @@ final class DataDirectory implements AutoCloseable {
       return false;
     }
     try (Stream<Path> entries = Files.list(directory)) {
-      return entries.findAny().isPresent();
+      return entries.anyMatch(entry -> !entry.endsWith(ETCD_GUARD));
     }
   }
 

@@ -86,7 +86,7 @@ final class RestoreFolder implements AutoCloseable {
     Path mark = folder.resolve(MARK);
     Path copy = logDirectory.resolve(NAME);
     return !Files.exists(logDirectory)
-        || contains(logDirectory, List.of())
+        || contains(logDirectory, List.of(DataDirectory.ETCD_GUARD))
         || (Files.exists(mark)
             && Files.exists(copy)
             && Files.readString(mark).equals(Files.readString(copy)));

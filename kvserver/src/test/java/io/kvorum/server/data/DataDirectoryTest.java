@@ -89,7 +89,7 @@ class DataDirectoryTest {
 
     try (DataDirectory directory = open()) {
       assertThat(directory.foundation()).isPresent();
-      assertThat(directory.wal()).isEmptyDirectory();
+      assertThat(directory.wal().toFile().list()).containsExactly(DataDirectory.ETCD_GUARD);
     }
   }
 
@@ -187,5 +187,25 @@ class DataDirectoryTest {
 
     assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(wal)))
         .isEqualTo("rwx------");
+  }
+
+  @Test
+  void directoryWithoutTheEtcdGuard_opened_getsIt() throws Exception {
+    found();
+    Path guard = root.resolve("member/wal/kvorum.wal");
+    Files.delete(guard);
+
+    open().close();
+
+    assertThat(guard).exists();
+  }
+
+  @Test
+  void joiningMember_opened_hasTheEtcdGuardBeforeItsLog() throws Exception {
+    Foundation joiner = new Foundation(CLUSTER, MEMBER, List.of(), Foundation.Kind.JOINER);
+
+    DataDirectory.open(root, Optional.empty(), () -> joiner).close();
+
+    assertThat(root.resolve("member/wal/kvorum.wal")).exists();
   }
 }
