@@ -1,6 +1,5 @@
 package io.kvorum.server.backup;
 
-import io.kvorum.mvcc.checkpoint.LargeFile;
 import io.kvorum.raft.log.PrivateFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -55,16 +54,39 @@ public final class BackupFiles {
     return draft;
   }
 
-  /// Gives a complete backup its name, and deletes the oldest ones if there are too many now.
+  /// Gives a complete backup its name, and deletes the oldest other ones if there are too many now.
   Backup keep(Path draft, Instant writtenAt, long revision) throws IOException {
     String name = "%s-%s-%d.db".formatted(member, TIME.format(writtenAt), revision);
     Path file = Files.move(draft, directory.resolve(name), StandardCopyOption.ATOMIC_MOVE);
     sync();
-    List<Backup> all = all();
-    for (Backup old : all.subList(0, Math.max(0, all.size() - kept))) {
-      LargeFile.delete(old.file());
+    List<Backup> others = all(writtenAt).stream().filter(old -> !old.file().equals(file)).toList();
+    for (Backup old : allButLast(kept - 1, others)) {
+      Files.deleteIfExists(old.file());
     }
     return new Backup(file, writtenAt, Files.size(file));
+  }
+
+  /// Frees `bytes` by deleting the oldest backups, but never the newest one. If that cannot free
+  /// enough, only those beyond the retention count are deleted.
+  ///
+  /// @return the deleted backups
+  List<Backup> makeRoom(long bytes, Instant now) throws IOException {
+    List<Backup> all = all(now);
+    List<Backup> expendable = allButLast(1, all);
+    int count = 0;
+    long freed = 0;
+    while (count < expendable.size() && freed < bytes) {
+      freed += expendable.get(count++).bytes();
+    }
+    List<Backup> deleted = freed >= bytes ? expendable.subList(0, count) : allButLast(kept, all);
+    for (Backup old : deleted) {
+      Files.deleteIfExists(old.file());
+    }
+    return deleted;
+  }
+
+  private static List<Backup> allButLast(int count, List<Backup> backups) {
+    return backups.subList(0, Math.max(0, backups.size() - count));
   }
 
   private void sync() throws IOException {
@@ -73,14 +95,16 @@ public final class BackupFiles {
     }
   }
 
-  Optional<Backup> newest() throws IOException {
+  /// The newest backup that is not dated after `now`.
+  Optional<Backup> newest(Instant now) throws IOException {
     return Files.isDirectory(directory)
-        ? all().stream().reduce((_, later) -> later)
+        ? all(now).stream().filter(it -> !it.writtenAt().isAfter(now)).reduce((_, later) -> later)
         : Optional.empty();
   }
 
-  /// All backups of this member, the oldest first.
-  private List<Backup> all() throws IOException {
+  /// All backups of this member, the oldest first. Those dated after `now` count as the oldest: the
+  /// clock was set back since, and they would otherwise outlive every later backup.
+  private List<Backup> all(Instant now) throws IOException {
     List<Path> files;
     try (Stream<Path> entries = Files.list(directory)) {
       files = entries.toList();
@@ -94,7 +118,10 @@ public final class BackupFiles {
         backups.add(new Backup(file, time.get(), Files.size(file)));
       }
     }
-    backups.sort(Comparator.comparing(Backup::writtenAt).thenComparing(Backup::file));
+    backups.sort(
+        Comparator.comparing((Backup backup) -> !backup.writtenAt().isAfter(now))
+            .thenComparing(Backup::writtenAt)
+            .thenComparing(Backup::file));
     return backups;
   }
 

@@ -6,6 +6,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.Executor;
@@ -17,8 +18,8 @@ import org.slf4j.LoggerFactory;
 /// Writes a backup from time to time, and checks it. The first one comes soon after the start, if
 /// the newest file is old enough.
 ///
-/// If a backup cannot be written, for example because the disk is full, the member goes on. The
-/// next attempt comes a little later.
+/// On a full disk, the oldest backups make room for the new one. If it still cannot be written, the
+/// member keeps serving, and the next attempt comes a little later.
 ///
 /// The thread `clock` calls [#tick]. The work is done in the background, one backup at a time.
 public final class ScheduledBackups {
@@ -70,7 +71,7 @@ public final class ScheduledBackups {
   private void run(long beginNanos) {
     Duration pause = interval;
     try {
-      newest = files.newest();
+      newest = files.newest(clock.instant());
       Duration rest = untilDue();
       if (rest.isPositive()) {
         pause = rest;
@@ -89,12 +90,10 @@ public final class ScheduledBackups {
     isUnderWay.set(false);
   }
 
-  /// How long the newest backup is still new enough. One from the future does not count: the clock
-  /// was wrong when it was written.
+  /// How long the newest backup is still new enough.
   private Duration untilDue() {
     return newest
         .map(backup -> Duration.between(backup.writtenAt(), clock.instant()))
-        .filter(age -> !age.isNegative())
         .map(interval::minus)
         .orElse(Duration.ZERO);
   }
@@ -103,7 +102,7 @@ public final class ScheduledBackups {
     Instant now = clock.instant();
     Path draft = files.draft();
     try {
-      source.writeTo(draft);
+      writeMakingRoom(draft, now);
       BackupFiles.Backup backup = files.keep(draft, now, check.of(draft).revision());
       newest = Optional.of(backup);
       log.atInfo()
@@ -112,6 +111,22 @@ public final class ScheduledBackups {
           .log("wrote a backup");
     } finally {
       Files.deleteIfExists(draft);
+    }
+  }
+
+  /// Retries only once, because some file systems report freed space with a delay.
+  private void writeMakingRoom(Path draft, Instant now) throws IOException {
+    try {
+      source.writeTo(draft);
+    } catch (BackupDiskFull full) {
+      List<BackupFiles.Backup> deleted = files.makeRoom(full.missingBytes(), now);
+      if (deleted.isEmpty()) {
+        throw full;
+      }
+      log.atWarn()
+          .addKeyValue("paths", deleted.stream().map(BackupFiles.Backup::file).toList())
+          .log("deleted old backups to make room for a new one");
+      source.writeTo(draft);
     }
   }
 

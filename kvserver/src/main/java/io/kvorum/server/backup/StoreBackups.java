@@ -67,12 +67,13 @@ public final class StoreBackups implements BackupSource {
   @Override
   public void writeTo(Path file) throws IOException {
     Path directory = Objects.requireNonNull(file.toAbsolutePath().getParent());
-    requireRoom(directory);
+    TargetDisk disk = new TargetDisk(directory, Files.getFileStore(directory));
+    disk.requireRoom(neededBytes());
     try (FileChannel channel =
         PrivateFiles.open(file, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
       try {
         OutputStream out = LargeFile.output(channel);
-        ByteString digest = sendTo(new FileTarget(out, Files.getFileStore(directory)));
+        ByteString digest = sendTo(new FileTarget(out, disk));
         digest.writeTo(out);
         out.flush();
         channel.force(true);
@@ -84,10 +85,21 @@ public final class StoreBackups implements BackupSource {
     }
   }
 
-  private record FileTarget(OutputStream out, FileStore disk) implements Target {
+  private record TargetDisk(Path directory, FileStore disk) {
+    void requireRoom(long neededBytes) throws IOException {
+      long usable = disk.getUsableSpace();
+      if (usable < neededBytes) {
+        throw new BackupDiskFull(
+            "%s has %d bytes left, and a backup needs %d".formatted(directory, usable, neededBytes),
+            neededBytes - usable);
+      }
+    }
+  }
+
+  private record FileTarget(OutputStream out, TargetDisk disk) implements Target {
     @Override
     public void check() throws IOException {
-      requireReserve(disk);
+      disk.requireRoom(RESERVED_BYTES);
     }
 
     @Override
@@ -100,7 +112,7 @@ public final class StoreBackups implements BackupSource {
   public ByteString sendTo(Target target) throws IOException {
     try (Turn turn = new Turn()) {
       target.check();
-      requireRoom(temporary);
+      requireRoom(Files.getFileStore(temporary), neededBytes());
       Path place = Files.createTempDirectory(temporary, "backup-");
       try (StoreCheckpoint checkpoint = checkpointIn(place)) {
         BoltWriter nowhere = new BoltWriter(pieces(target, _ -> {}));
@@ -182,8 +194,8 @@ public final class StoreBackups implements BackupSource {
             if (Thread.currentThread().isInterrupted()) {
               throw new InterruptedIOException("interrupted while making a backup");
             }
-            requireReserve(disk); // the checkpoint keeps files that the store has deleted
             target.check();
+            requireRoom(disk, RESERVED_BYTES); // the checkpoint keeps files that the store deleted
             receiver.take(ByteBuffer.wrap(bytes, from, length));
           }
         };
@@ -199,18 +211,17 @@ public final class StoreBackups implements BackupSource {
   }
 
   /// The size that quotas count is about that of the file, and of what has to be sorted for it.
-  private void requireRoom(Path directory) throws IOException {
-    long usable = Files.getFileStore(directory).getUsableSpace();
-    long needed = store.sizeBytes() + RESERVED_BYTES;
-    if (usable < needed) {
-      throw new IOException(
-          "%s has %d bytes left, and a backup needs %d".formatted(directory, usable, needed));
-    }
+  private long neededBytes() {
+    return store.sizeBytes() + RESERVED_BYTES;
   }
 
-  private static void requireReserve(FileStore disk) throws IOException {
-    if (disk.getUsableSpace() < RESERVED_BYTES) {
-      throw new IOException("the disk has become too full for a backup");
+  /// Checks the disk of the store. Deleting older backups is no remedy for a failure here.
+  private static void requireRoom(FileStore disk, long neededBytes) throws IOException {
+    long usable = disk.getUsableSpace();
+    if (usable < neededBytes) {
+      throw new IOException(
+          "the disk of the store has %d bytes left, and a backup needs %d"
+              .formatted(usable, neededBytes));
     }
   }
 }

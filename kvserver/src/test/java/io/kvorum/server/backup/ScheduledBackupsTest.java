@@ -25,6 +25,7 @@ class ScheduledBackupsTest {
   private Instant now = Instant.parse("2026-12-22T01:19:35Z");
   private long revision = 4711;
   private String problem = "";
+  private long diskBytes = Long.MAX_VALUE;
 
   private ScheduledBackups schedule(Path place) {
     return new ScheduledBackups(
@@ -37,6 +38,13 @@ class ScheduledBackupsTest {
   }
 
   private void write(Path file) throws IOException {
+    long neededBytes = ("revision " + revision).length();
+    for (String name : names()) {
+      neededBytes += Files.size(directory.resolve(name));
+    }
+    if (neededBytes > diskBytes) {
+      throw new BackupDiskFull("the disk is full", neededBytes - diskBytes);
+    }
     Files.writeString(file, "revision " + revision);
     if (problem.equals("No space left on device")) {
       throw new IOException(problem);
@@ -153,5 +161,66 @@ class ScheduledBackupsTest {
     backups.tick(clock.advance(HOUR));
 
     assertThat(background).hasSize(1);
+  }
+
+  @Test
+  void hardLinkedBackup_deletedByRetention_leavesTheCopyIntact(@TempDir Path archive)
+      throws IOException {
+    int bytes = 8 << 20;
+    Path old = Files.write(directory.resolve("n1-20261221T000000Z-1.db"), new byte[bytes]);
+    Path copy = Files.createLink(archive.resolve("weekly.db"), old);
+    ScheduledBackups backups = schedule(directory);
+
+    for (int i = 0; i < 20; i++) {
+      tick(backups, HOUR);
+    }
+
+    assertThat(old).doesNotExist();
+    assertThat(copy).hasSize(bytes);
+  }
+
+  @Test
+  void retentionFilledWithFutureDates_backupsWritten_theyReplaceThoseFiles() throws IOException {
+    for (int year = 2036; year < 2039; year++) {
+      Files.createFile(directory.resolve("n1-" + year + "1222T000000Z-1.db"));
+    }
+    ScheduledBackups backups = schedule(directory);
+
+    tick(backups, Duration.ZERO);
+    tick(backups, HOUR);
+
+    assertThat(names())
+        .containsExactly(
+            "n1-20261222T011935Z-4711.db",
+            "n1-20261222T021935Z-4711.db",
+            "n1-20381222T000000Z-1.db");
+    assertThat(backups.failures()).isZero();
+  }
+
+  @Test
+  void diskWithRoomForTwoBackups_thirdIsDue_theOldestMakesRoom() throws IOException {
+    diskBytes = 2L * "revision 4711".length();
+    ScheduledBackups backups = schedule(directory);
+
+    for (int i = 0; i < 3; i++) {
+      tick(backups, HOUR);
+    }
+
+    assertThat(names())
+        .containsExactly("n1-20261222T031935Z-4711.db", "n1-20261222T041935Z-4711.db");
+    assertThat(backups.failures()).isZero();
+  }
+
+  @Test
+  void diskThatOnlyDeletingAllBackupsWouldFree_backupIsDue_deletesNothing() throws IOException {
+    ScheduledBackups backups = schedule(directory);
+    tick(backups, HOUR);
+    tick(backups, HOUR);
+    diskBytes = "revision 4711".length();
+
+    tick(backups, HOUR);
+
+    assertThat(names()).hasSize(2);
+    assertThat(backups.failures()).isOne();
   }
 }

@@ -5,18 +5,13 @@ import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
-import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.locks.LockSupport;
 
-/// Writes and deletes files of any size in small steps, because the syncs of the log wait for all
-/// that the disk has to do before them (decision 18).
+/// Writes files of any size in small steps, because the syncs of the log wait for all that the disk
+/// has to do before them (decision 18).
 public final class LargeFile {
   private static final long UNSYNCED_BYTES = 1 << 20;
-  private static final long DELETED_BYTES = 2 << 20;
-  private static final long DELETION_PAUSE_NANOS = 15_625_000;
 
   private LargeFile() {}
 
@@ -68,29 +63,5 @@ public final class LargeFile {
         }
       }
     };
-  }
-
-  /// Deletes a file. Its name is gone on return, and its space becomes free as [#closeDeleted]
-  /// says.
-  public static void delete(Path file) throws IOException {
-    closeDeleted(
-        FileChannel.open(file, StandardOpenOption.WRITE, StandardOpenOption.DELETE_ON_CLOSE));
-  }
-
-  /// Closes a file that has no name any more. Another thread frees 128 MiB of its space per second.
-  /// The end of the process frees the rest.
-  public static void closeDeleted(FileChannel file) {
-    Thread _ = Thread.startVirtualThread(() -> empty(file));
-  }
-
-  private static void empty(FileChannel deleted) {
-    try (deleted) {
-      for (long bytes = deleted.size(); bytes > DELETED_BYTES; bytes -= DELETED_BYTES) {
-        deleted.truncate(bytes - DELETED_BYTES);
-        LockSupport.parkNanos(DELETION_PAUSE_NANOS);
-      }
-    } catch (IOException _) {
-      // The file is closed, so the system frees the rest.
-    }
   }
 }

@@ -159,10 +159,11 @@ public final class StoreCheckpoint implements AutoCloseable {
   }
 
   @Override
-  public void close() {
-    if (kept != null) {
-      kept.close();
+  public void close() throws IOException {
+    try (view) {
+      if (kept != null) {
+        kept.close();
+      }
     }
-    view.close();
   }
 }

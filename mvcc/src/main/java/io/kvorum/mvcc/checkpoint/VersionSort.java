@@ -196,8 +196,8 @@ final class VersionSort implements Closeable {
   }
 
   @Override
-  public void close() {
-    LargeFile.closeDeleted(file);
+  public void close() throws IOException {
     memory.close();
+    file.close();
   }
 }

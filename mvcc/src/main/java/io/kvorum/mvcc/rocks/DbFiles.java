@@ -44,7 +44,9 @@ final class DbFiles implements AutoCloseable {
   private static final int KEPT_INFO_LOGS = 2;
   private static final long MAX_INFO_LOG_BYTES = 1 << 20;
   private static final long DELETED_BYTES_PER_SECOND = 128L << 20;
-  private static final long DELETED_CHUNK_BYTES = 16L << 20;
+
+  // With a chunk size, RocksDB would truncate a file step by step before it deletes it.
+  private static final long WHOLE_FILES = 0;
   // How much may wait for deletion, as a share of all files, before a file is deleted at once. The
   // limit is high because a compaction can leave almost everything to be deleted.
   private static final double MAX_WAITING_SHARE = 1;
@@ -101,7 +103,7 @@ final class DbFiles implements AutoCloseable {
   private static SstFileManager slowDeletion() {
     try {
       return new SstFileManager(
-          Env.getDefault(), null, DELETED_BYTES_PER_SECOND, MAX_WAITING_SHARE, DELETED_CHUNK_BYTES);
+          Env.getDefault(), null, DELETED_BYTES_PER_SECOND, MAX_WAITING_SHARE, WHOLE_FILES);
     } catch (RocksDBException e) {
       throw StorageFailure.of("open", e);
     }
