@@ -2,12 +2,15 @@ package io.kvorum.server;
 
 import io.kvorum.invariant.InvariantViolation;
 import io.kvorum.mvcc.rocks.StorageFailure;
+import io.kvorum.mvcc.rocks.StoreUnusable;
+import io.kvorum.raft.log.UnusableLogException;
 import io.kvorum.server.command.ProgramOutdated;
 import java.io.IOException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.IntConsumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.spi.LoggingEventBuilder;
 
 /// Ends the process when its member has failed: an invariant was broken, a write or sync failed, or
 /// an error escaped from a thread that owns state. It logs the cause and halts without shutdown
@@ -18,11 +21,15 @@ final class FatalErrors implements Thread.UncaughtExceptionHandler {
   /// The program has an error, for example a broken invariant.
   static final int EXIT_BROKEN_PROGRAM = 70;
 
-  /// The log or the database could not be written or synced (raft-W8: never retried).
+  /// The log or the database could not be read, written or synced (raft-W8: never retried).
   static final int EXIT_BROKEN_STORAGE = 74;
 
   /// The cluster uses a feature that this version of the program does not know.
   static final int EXIT_OUTDATED_PROGRAM = 78;
+
+  private static final String REPLACE =
+      "remove this member from the cluster and add it again with empty data and log directories,"
+          + " or restore a backup if it is the only member";
 
   private final AtomicBoolean halted = new AtomicBoolean();
   private final IntConsumer halt;
@@ -44,14 +51,15 @@ final class FatalErrors implements Thread.UncaughtExceptionHandler {
     }
     int status = statusFor(cause);
     try {
-      log.atError()
-          .addKeyValue("error", cause)
-          .addKeyValue("status", status)
+      LoggingEventBuilder line = log.atError().addKeyValue("error", cause);
+      if (status == EXIT_BROKEN_STORAGE) {
+        line = line.addKeyValue("remedy", remedyFor(cause));
+      }
+      line.addKeyValue("status", status)
           .setCause(cause)
           .log(
               switch (status) {
-                case EXIT_BROKEN_STORAGE ->
-                    "storage failed, the member stops; check the disk before you start it again";
+                case EXIT_BROKEN_STORAGE -> "storage failed, the member stops";
                 case EXIT_OUTDATED_PROGRAM ->
                     "the cluster uses features of a newer version, the member stops;"
                         + " start that version";
@@ -74,11 +82,51 @@ final class FatalErrors implements Thread.UncaughtExceptionHandler {
       if (at instanceof InvariantViolation) {
         return false;
       }
-      if (at instanceof IOException || at instanceof StorageFailure) {
+      if (at instanceof IOException
+          || at instanceof StorageFailure
+          || at instanceof StoreUnusable) {
         return true;
       }
     }
     return false;
+  }
+
+  /// Whether a start failed because the log or the database is damaged or cannot be accessed.
+  static boolean isBrokenStorage(StartFailure failure) {
+    for (Throwable at = failure; at != null; at = at.getCause()) {
+      if (at instanceof StoreUnusable store) {
+        return store.reason() == StoreUnusable.Reason.UNREADABLE
+            || store.reason() == StoreUnusable.Reason.DISK_FULL;
+      }
+      if (at instanceof StorageFailure || isDamagedLog(at)) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /// What an operator has to do about a storage error.
+  static String remedyFor(Throwable cause) {
+    for (Throwable at = cause; at != null; at = at.getCause()) {
+      if (isDamagedLog(at)) {
+        return REPLACE;
+      }
+    }
+    return switch (StorageFailure.kindOf(cause)) {
+      case DAMAGED -> REPLACE;
+      case DISK_FULL -> "free some disk space, and start the member again";
+      case TOO_MANY_OPEN_FILES -> "raise the limit of open files, and start the member again";
+      case DEVICE ->
+          "check the disk and the file's permissions, and start the member again; if the error"
+              + " persists, "
+              + REPLACE;
+    };
+  }
+
+  private static boolean isDamagedLog(Throwable failure) {
+    return failure instanceof UnusableLogException unusable
+        && (unusable.reason() == UnusableLogException.Reason.CORRUPT
+            || unusable.reason() == UnusableLogException.Reason.GAP);
   }
 
   @Override

@@ -82,9 +82,11 @@ public final class Main {
       boolean isOfDiscovery =
           e.getCause() instanceof DataFailure unfounded
               && unfounded.getCause() instanceof DiscoveryFailure;
-      log.atError()
-          .addKeyValue("error", e)
-          .log(isOfDiscovery ? "discovery failed" : "failed to start");
+      LoggingEventBuilder line = log.atError().addKeyValue("error", e);
+      if (FatalErrors.isBrokenStorage(e)) {
+        line = line.addKeyValue("remedy", FatalErrors.remedyFor(e));
+      }
+      line.log(isOfDiscovery ? "discovery failed" : "failed to start");
       System.exit(1);
       return;
     }

@@ -100,6 +100,7 @@ public final class Member implements AutoCloseable {
     this.lifetime = lifetime;
     this.metrics = new ServerMetrics(config.observation(), CLOCK);
     this.files = lifetime.add(openFiles());
+    files.store().onFailure(lifetime::fail);
     this.threads = new MemberThreads(lifetime, CLOCK);
     this.watches =
         lifetime.add(

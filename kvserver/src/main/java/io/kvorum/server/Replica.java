@@ -266,7 +266,6 @@ final class Replica {
   /// Starts Raft and the thread `apply`. No other member is connected yet.
   void start(RaftEvents events) {
     lifetime.haltedBy(raft::halt);
-    files.store().onFailure(lifetime::fail);
     lifetime.add(raft).start(events, peers);
     lifetime.add(reads);
     lifetime.add(proposals);

@@ -5,6 +5,7 @@ import com.google.protobuf.UnsafeByteOperations;
 import io.kvorum.invariant.Invariant;
 import io.kvorum.invariant.OwnerThread;
 import io.kvorum.mvcc.rocks.CheckpointView;
+import io.kvorum.mvcc.rocks.FailureLatch;
 import io.kvorum.mvcc.rocks.HistoryGap;
 import io.kvorum.mvcc.rocks.LeaseTable;
 import io.kvorum.mvcc.rocks.MetaTable;
@@ -37,6 +38,7 @@ import org.jspecify.annotations.Nullable;
 public final class MvccStore implements AutoCloseable {
   private final StoreOptions options;
   private final PurgeQueue purges = new PurgeQueue();
+  private final FailureLatch failures;
   private final StateFiles files;
   private final OwnerThread apply = new OwnerThread("MvccStore");
 
@@ -60,7 +62,8 @@ public final class MvccStore implements AutoCloseable {
     this.view = new ApplierView(db, options, state);
     this.compacted = state.compacted();
     this.published = view.pin(state, auth);
-    this.files = new StateFiles(purges, this::retainPublished, state.appliedIndex());
+    this.failures = db.failures();
+    this.files = new StateFiles(purges, this::retainPublished, failures, state.appliedIndex());
   }
 
   private static StateRecord stateOf(StateDb db) {
@@ -215,7 +218,7 @@ public final class MvccStore implements AutoCloseable {
 
   private <T> T pinned(Function<Pin, T> body) {
     try (ReadTxn txn = read()) {
-      return body.apply(txn.pin());
+      return txn.reporting(() -> body.apply(txn.pin()));
     }
   }
 
@@ -239,9 +242,9 @@ public final class MvccStore implements AutoCloseable {
   public ApplyBatch newBatch(Runnable pause) {
     checkApplyThread();
     Invariant.check(openBatch == null, "a batch is still open");
-    Throwable failure = files.failure();
-    if (failure != null) {
-      throw new IllegalStateException("the store has failed before", failure);
+    Optional<Throwable> failure = failures.failure();
+    if (failure.isPresent()) {
+      throw new IllegalStateException("the store has failed before", failure.get());
     }
     ApplyBatch batch = new ApplyBatch(this, view, pause);
     openBatch = batch;
@@ -340,10 +343,26 @@ public final class MvccStore implements AutoCloseable {
     files.onDurable(listener);
   }
 
-  /// Reports a failed background flush or compaction to `listener`. The member must stop; no
-  /// further batch can be started.
+  /// Reports the first storage error to `listener`, whether a read, a write or background work has
+  /// hit it. It is called on the thread that did, before the error is thrown there. The member must
+  /// stop; no further batch can be started.
   public void onFailure(Consumer<Throwable> listener) {
-    files.onFailure(listener);
+    failures.onFailure(listener);
+  }
+
+  /// Fails the store because of an error on its disk that the caller has hit; see [#onFailure].
+  public void fail(Throwable cause) {
+    failures.report(cause);
+  }
+
+  /// Fails the store because one of its checkpoints could not be taken or read: they share their
+  /// files. Running out of space or file descriptors says nothing about these files, and is
+  /// ignored.
+  public void checkpointFailed(RuntimeException cause) {
+    switch (StorageFailure.kindOf(cause)) {
+      case DAMAGED, DEVICE -> fail(cause);
+      case DISK_FULL, TOO_MANY_OPEN_FILES -> {}
+    }
   }
 
   /// Tells `listener` that tombstones wait for a commit in order to be purged. An idle applier then
@@ -404,6 +423,14 @@ public final class MvccStore implements AutoCloseable {
     }
   }
 
+  /// Like [#inspect], but also reads all files and verifies their checksums.
+  public static CheckpointFacts verify(Path directory, Path temporary) {
+    try (CheckpointView view = CheckpointView.open(directory, temporary)) {
+      view.verifyChecksums();
+      return CheckpointFacts.of(view);
+    }
+  }
+
   private static void await(CompletableFuture<Void> done) {
     try {
       done.join();
@@ -439,10 +466,10 @@ public final class MvccStore implements AutoCloseable {
     while (true) {
       try (ReadTxn txn = read()) {
         try {
-          return scan.apply(txn);
+          return txn.reporting(() -> scan.apply(txn));
         } catch (HistoryGap gap) {
           if (compacted <= txn.pin().state().compacted()) {
-            throw StorageFailure.damaged("%s", String.valueOf(gap.getMessage()));
+            throw txn.lost(gap);
           }
         }
       }
@@ -454,7 +481,7 @@ public final class MvccStore implements AutoCloseable {
   @Override
   public void close() {
     try {
-      if (!closed && files.failure() == null) {
+      if (!closed && failures.failure().isEmpty()) {
         flush();
       }
     } finally {

@@ -126,7 +126,7 @@ public final class ReadTxn implements AutoCloseable {
   /// the first reader of these records, and every caller must pass the same decoder.
   public <T> T auth(Function<NavigableMap<ByteString, ByteString>, T> decoder) {
     checkOpen();
-    return pin.auth(decoder);
+    return reporting(() -> pin.auth(decoder));
   }
 
   /// Whether the lease exists.
@@ -214,11 +214,26 @@ public final class ReadTxn implements AutoCloseable {
   /// the disk has lost data.
   <T> T guarded(long revision, Supplier<T> body) {
     try {
-      return body.get();
+      return reporting(body);
     } catch (HistoryGap gap) {
       checkNotCompacted(revision);
-      throw StorageFailure.damaged("%s", String.valueOf(gap.getMessage()));
+      throw lost(gap);
     }
+  }
+
+  /// Runs a read, and fails the store if a row cannot be decoded. RocksDB's own errors are reported
+  /// where they are caught, but the decoders do not know the database.
+  <T> T reporting(Supplier<T> body) {
+    try {
+      return body.get();
+    } catch (StorageFailure failure) {
+      throw pin.database().failed(failure);
+    }
+  }
+
+  /// Fails the store because history is missing that no compaction has removed.
+  StorageFailure lost(HistoryGap gap) {
+    return pin.database().failed(StorageFailure.damaged("%s", String.valueOf(gap.getMessage())));
   }
 
   Pin pin() {

@@ -3,7 +3,6 @@ package io.kvorum.mvcc;
 import io.kvorum.mvcc.rocks.HistoryEntry;
 import io.kvorum.mvcc.rocks.HistoryGap;
 import io.kvorum.mvcc.rocks.RevisionEntries;
-import io.kvorum.mvcc.rocks.StorageFailure;
 import java.util.Optional;
 
 /// The changes of one revision in sub order, read one by one, because there may be any number of
@@ -47,18 +46,22 @@ public final class RevisionCursor implements AutoCloseable {
   /// The next change; none at the end.
   public Optional<Change> next() {
     try {
-      HistoryEntry entry = entries.next();
-      if (entry == null) {
-        return Optional.empty();
-      }
-      return Optional.of(
-          switch (previous) {
-            case READ -> HistoryReader.change(entries.table(), entry);
-            case LEFT_OUT -> HistoryReader.changeAlone(entry);
-          });
+      return pinned.reporting(this::read);
     } catch (HistoryGap gap) {
-      throw StorageFailure.damaged("%s", String.valueOf(gap.getMessage()));
+      throw pinned.lost(gap);
     }
+  }
+
+  private Optional<Change> read() {
+    HistoryEntry entry = entries.next();
+    if (entry == null) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        switch (previous) {
+          case READ -> HistoryReader.change(entries.table(), entry);
+          case LEFT_OUT -> HistoryReader.changeAlone(entry);
+        });
   }
 
   @Override

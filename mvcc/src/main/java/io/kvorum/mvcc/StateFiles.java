@@ -2,6 +2,7 @@ package io.kvorum.mvcc;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.kvorum.mvcc.PurgeQueue.Slice;
+import io.kvorum.mvcc.rocks.FailureLatch;
 import io.kvorum.mvcc.rocks.Family;
 import io.kvorum.mvcc.rocks.HistoryEntry;
 import io.kvorum.mvcc.rocks.KeyLayout;
@@ -13,11 +14,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiConsumer;
-import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -30,6 +31,7 @@ import org.jspecify.annotations.Nullable;
 /// force when the task begins, and keeps it open. If another database is installed meanwhile, the
 /// task's results also hold for that one, because it is durable and later in the same log.
 final class StateFiles implements AutoCloseable {
+  private static final long ERROR_POLL_SECONDS = 1;
   private static final int SLICE_ROWS = 1000;
   private static final long SLICE_BYTES = 4L << 20;
 
@@ -41,13 +43,12 @@ final class StateFiles implements AutoCloseable {
 
   private final Supplier<Pin> newest;
   private final PurgeQueue purges;
-  private final ExecutorService thread =
-      Executors.newSingleThreadExecutor(
+  private final FailureLatch failures;
+  private final ScheduledExecutorService thread =
+      Executors.newSingleThreadScheduledExecutor(
           Thread.ofPlatform().name("state-files").daemon(true).factory());
   private final List<LongConsumer> durableListeners = new CopyOnWriteArrayList<>();
   private final AtomicBoolean flushRequested = new AtomicBoolean();
-  private volatile Consumer<Throwable> onFailure = _ -> {};
-  private volatile @Nullable Throwable failure;
   private volatile long durableIndex;
   private long purgedBelow;
   // Purges run one after the other. This future never fails.
@@ -55,27 +56,23 @@ final class StateFiles implements AutoCloseable {
 
   /// @param newest returns the published state, retained for the caller
   /// @param durableIndex the applied index of the store when it was opened
-  StateFiles(PurgeQueue purges, Supplier<Pin> newest, long durableIndex) {
+  StateFiles(PurgeQueue purges, Supplier<Pin> newest, FailureLatch failures, long durableIndex) {
     this.purges = purges;
     this.newest = newest;
+    this.failures = failures;
     this.durableIndex = durableIndex;
+    var _ =
+        thread.scheduleWithFixedDelay(
+            this::checkBackgroundErrors, ERROR_POLL_SECONDS, ERROR_POLL_SECONDS, TimeUnit.SECONDS);
+  }
+
+  /// Without this, an idle store would not notice a failed compaction before its next write.
+  private void checkBackgroundErrors() {
+    attempt(() -> onNewest((db, _) -> db.checkBackgroundErrors()), new CompletableFuture<>());
   }
 
   void onDurable(LongConsumer listener) {
     durableListeners.add(listener);
-  }
-
-  void onFailure(Consumer<Throwable> listener) {
-    onFailure = listener;
-    Throwable earlier = failure;
-    if (earlier != null) {
-      listener.accept(earlier);
-    }
-  }
-
-  /// The first failure of a background task, or `null`.
-  @Nullable Throwable failure() {
-    return failure;
   }
 
   long durableIndex() {
@@ -218,11 +215,8 @@ final class StateFiles implements AutoCloseable {
     try {
       task.run();
     } catch (RuntimeException | Error e) {
-      if (failure == null) {
-        failure = e;
-      }
+      failures.report(e);
       done.completeExceptionally(e);
-      onFailure.accept(e);
     }
   }
 

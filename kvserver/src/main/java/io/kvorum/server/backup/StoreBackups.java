@@ -123,6 +123,7 @@ public final class StoreBackups implements BackupSource {
         SnapshotFolder.deleteTree(place);
       }
     } catch (StorageFailure | StoreUnusable e) {
+      store.checkpointFailed(e);
       throw new IOException(e.getMessage(), e);
     }
   }

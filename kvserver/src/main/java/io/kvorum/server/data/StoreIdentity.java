@@ -31,6 +31,8 @@ record StoreIdentity(long clusterId, MemberId memberId, UUID storeUuid, State st
   static final String FILE_NAME = "identity";
   static final int FORMAT = 1;
 
+  private static final String DAMAGED = " is damaged; remove this member and add it again";
+
   private static final List<String> KEYS =
       List.of("format", "cluster-id", "member-id", "store-uuid", "state", "crc32c");
 
@@ -67,7 +69,7 @@ record StoreIdentity(long clusterId, MemberId memberId, UUID storeUuid, State st
     refuseNewerFormat(file, text);
     List<String> values = values(text);
     if (values.size() != KEYS.size() || !values.getLast().equals(checksumOf(text))) {
-      throw new DataFailure("identity file " + file + " is damaged");
+      throw new DataFailure("identity file " + file + DAMAGED);
     }
     try {
       return Optional.of(
@@ -77,7 +79,7 @@ record StoreIdentity(long clusterId, MemberId memberId, UUID storeUuid, State st
               UUID.fromString(values.get(3)),
               values.get(4).equals(State.FOUNDING.word) ? State.FOUNDING : State.MEMBER));
     } catch (IllegalArgumentException e) {
-      throw new DataFailure("identity file " + file + " is damaged", e);
+      throw new DataFailure("identity file " + file + DAMAGED, e);
     }
   }
 
@@ -86,7 +88,7 @@ record StoreIdentity(long clusterId, MemberId memberId, UUID storeUuid, State st
   private static void refuseNewerFormat(Path file, String text) throws DataFailure {
     String first = text.lines().findFirst().orElse("");
     if (!first.startsWith("format=")) {
-      throw new DataFailure("identity file " + file + " is damaged");
+      throw new DataFailure("identity file " + file + DAMAGED);
     }
     String format = first.substring("format=".length());
     if (!format.equals(Integer.toString(FORMAT))) {

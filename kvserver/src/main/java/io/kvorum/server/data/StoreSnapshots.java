@@ -40,29 +40,44 @@ public final class StoreSnapshots implements SnapshotStore {
   public SnapshotMarker checkpoint(Path place) throws IOException {
     try {
       store.checkpoint(place);
-    } catch (StorageFailure e) {
+      return markerOf(MvccStore.inspect(place, directory.temporary()));
+    } catch (StoreUnusable | StorageFailure e) {
+      store.checkpointFailed(e);
       throw new IOException(e);
     }
-    return inspect(place);
+  }
+
+  @Override
+  public void verifyOutgoing(Path place) {
+    try {
+      var _ = MvccStore.verify(place, directory.temporary());
+    } catch (StoreUnusable | StorageFailure e) {
+      store.checkpointFailed(e);
+    }
   }
 
   @Override
   public void verify(Path place, SnapshotMarker marker) throws IOException {
-    SnapshotMarker found = inspect(place);
+    SnapshotMarker found;
+    try {
+      found = markerOf(MvccStore.verify(place, directory.temporary()));
+    } catch (StoreUnusable | StorageFailure | InvariantViolation e) {
+      throw new IOException("the snapshot cannot be used: " + e.getMessage(), e);
+    }
     if (!found.equals(marker)) {
       throw new IOException("the snapshot is %s and was said to be %s".formatted(found, marker));
     }
   }
 
-  private SnapshotMarker inspect(Path place) throws IOException {
-    try {
-      CheckpointFacts facts = MvccStore.inspect(place, directory.temporary());
-      return new SnapshotMarker(
-          new EntryId(facts.appliedTerm(), facts.appliedIndex()),
-          ClusterState.stored(facts::find).configurationAt(facts.appliedIndex()));
-    } catch (StoreUnusable | StorageFailure | InvariantViolation e) {
-      throw new IOException("the snapshot cannot be used: " + e.getMessage(), e);
-    }
+  private static SnapshotMarker markerOf(CheckpointFacts facts) {
+    return new SnapshotMarker(
+        new EntryId(facts.appliedTerm(), facts.appliedIndex()),
+        ClusterState.stored(facts::find).configurationAt(facts.appliedIndex()));
+  }
+
+  @Override
+  public void diskFailed(IOException cause) {
+    store.fail(cause);
   }
 
   @Override

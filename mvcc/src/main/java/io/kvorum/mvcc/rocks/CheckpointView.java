@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.LiveFileMetaData;
@@ -81,6 +82,15 @@ public final class CheckpointView implements StateView, AutoCloseable {
     }
   }
 
+  /// Reads every block of every table file. Throws [StorageFailure] if a checksum does not match.
+  public void verifyChecksums() {
+    try {
+      db.verifyChecksum();
+    } catch (RocksDBException e) {
+      throw StorageFailure.of("verify", e);
+    }
+  }
+
   /// The replicated facts by their owners' names.
   public SortedMap<String, byte[]> facts() {
     SortedMap<String, byte[]> facts = new TreeMap<>();
@@ -105,7 +115,8 @@ public final class CheckpointView implements StateView, AutoCloseable {
   @Override
   public RowCursor scan(Family family, byte[] from, byte @Nullable [] end) {
     ReadOptions once = new ReadOptions().setFillCache(false);
-    return DbCursor.of(db, requireNonNull(families.get(family)), from, end, once);
+    return DbCursor.of(
+        db, requireNonNull(families.get(family)), from, end, once, UnaryOperator.identity());
   }
 
   @Override

@@ -1,6 +1,7 @@
 package io.kvorum.mvcc.rocks;
 
 import java.util.Arrays;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.ReadOptions;
@@ -15,15 +16,22 @@ final class DbCursor implements RowCursor {
 
   private final RocksIterator iterator;
   private final ReadOptions options;
+  private final UnaryOperator<StorageFailure> report;
   private final @Nullable Slice[] bounds;
 
   /// Receives bytes from native code. Most rows fit, and copying them from here into an array of
   /// the right size costs half as much as letting native code create that array.
   private final byte[] scratch = new byte[SCRATCH_BYTES];
 
-  DbCursor(RocksIterator iterator, ReadOptions options, @Nullable Slice... bounds) {
+  /// @param report gets every failure, and returns the exception to throw
+  DbCursor(
+      RocksIterator iterator,
+      ReadOptions options,
+      UnaryOperator<StorageFailure> report,
+      @Nullable Slice... bounds) {
     this.iterator = iterator;
     this.options = options;
+    this.report = report;
     this.bounds = bounds;
   }
 
@@ -33,7 +41,8 @@ final class DbCursor implements RowCursor {
       ColumnFamilyHandle family,
       byte[] from,
       byte @Nullable [] end,
-      ReadOptions options) {
+      ReadOptions options,
+      UnaryOperator<StorageFailure> report) {
     Slice upperBound = null;
     if (end != null) {
       upperBound = new Slice(KeyLayout.isBefore(from, end) ? end : from);
@@ -41,7 +50,7 @@ final class DbCursor implements RowCursor {
     }
     RocksIterator iterator = db.newIterator(family, options);
     iterator.seek(from);
-    return new DbCursor(iterator, options, upperBound);
+    return new DbCursor(iterator, options, report, upperBound);
   }
 
   @Override
@@ -53,7 +62,7 @@ final class DbCursor implements RowCursor {
       iterator.status();
     } catch (RocksDBException e) {
       ReadLimit.abortIfReached(e);
-      throw StorageFailure.of("scan", e);
+      throw report.apply(StorageFailure.of("scan", e));
     }
     return false;
   }

@@ -6,6 +6,7 @@ import io.kvorum.invariant.Invariant;
 import io.kvorum.mvcc.rocks.StoreUnusable.Reason;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermission;
@@ -57,6 +58,7 @@ public final class StateDb implements AutoCloseable {
   private final DbFiles files;
   private final List<ColumnFamilyHandle> handles;
   private final Map<Family, ColumnFamilyHandle> families;
+  private final FailureLatch failures;
   private final WriteOptions noLog = new WriteOptions().setDisableWAL(true);
   private final AtomicLong references = new AtomicLong(1);
   private final AtomicLong newFiles = new AtomicLong();
@@ -64,8 +66,10 @@ public final class StateDb implements AutoCloseable {
   private final AtomicLong finishedWrites = new AtomicLong();
   private final CompletableFuture<Void> unused = new CompletableFuture<>();
 
-  private StateDb(RocksDB db, DbFiles files, List<ColumnFamilyHandle> handles) {
+  private StateDb(
+      RocksDB db, DbFiles files, List<ColumnFamilyHandle> handles, FailureLatch failures) {
     this.db = db;
+    this.failures = failures;
     this.files = files;
     this.handles = handles;
     this.families = byFamily(handles);
@@ -86,22 +90,40 @@ public final class StateDb implements AutoCloseable {
     NativeLibrary.load(options.nativeLibraryDirectory());
     try {
       Files.createDirectories(directory, PosixFilePermissions.asFileAttribute(OWNER_ONLY));
+      refuseOrphanedTables(directory);
     } catch (IOException e) {
       throw unreadable(directory, e);
     }
-    return open(directory, new DbFiles(new NativeMemory(options.nativeBudgetBytes())));
+    NativeMemory memory = new NativeMemory(options.nativeBudgetBytes());
+    return open(directory, new DbFiles(memory), new FailureLatch());
   }
 
-  /// Opens the existing database in `directory`, which shares the native memory of this one. Throws
-  /// [StoreUnusable], too.
+  /// Refuses table files without `CURRENT`. RocksDB would create an empty database, and delete
+  /// them.
+  private static void refuseOrphanedTables(Path directory) throws IOException {
+    if (Files.exists(directory.resolve(CURRENT))) {
+      return;
+    }
+    try (DirectoryStream<Path> tables = Files.newDirectoryStream(directory, "*.sst")) {
+      if (tables.iterator().hasNext()) {
+        throw new StoreUnusable(
+            Reason.UNREADABLE,
+            "cannot open " + directory,
+            StorageFailure.damaged("%s is missing", directory.resolve(CURRENT)));
+      }
+    }
+  }
+
+  /// Opens the existing database in `directory`, which shares the native memory and the
+  /// [#failures()] of this one. Throws [StoreUnusable], too.
   public StateDb openBeside(Path directory) {
     if (!Files.exists(directory.resolve(CURRENT))) {
       throw new StoreUnusable(Reason.UNREADABLE, "there is no database in " + directory);
     }
-    return open(directory, new DbFiles(files.memory().retained()));
+    return open(directory, new DbFiles(files.memory().retained()), failures);
   }
 
-  private static StateDb open(Path directory, DbFiles files) {
+  private static StateDb open(Path directory, DbFiles files, FailureLatch failures) {
     List<ColumnFamilyHandle> handles = new ArrayList<>();
     RocksDB db;
     try {
@@ -114,7 +136,7 @@ public final class StateDb implements AutoCloseable {
       files.close();
       throw e;
     }
-    StateDb opened = new StateDb(db, files, handles);
+    StateDb opened = new StateDb(db, files, handles, failures);
     try {
       opened.refuseUnknownFormat(directory);
     } catch (RuntimeException e) {
@@ -183,6 +205,39 @@ public final class StateDb implements AutoCloseable {
     return new StoreUnusable(reason, "cannot open " + directory + ": " + message, e);
   }
 
+  /// Where every failed operation of this database is reported before it throws.
+  public FailureLatch failures() {
+    return failures;
+  }
+
+  /// Reports a failure of this database, and returns the exception to throw.
+  public StorageFailure failed(StorageFailure failure) {
+    StorageFailure located = failure.in(db.getName());
+    failures.report(located);
+    return located;
+  }
+
+  private StorageFailure failed(String action, RocksDBException cause) {
+    return failed(StorageFailure.of(action, cause));
+  }
+
+  /// Throws [StorageFailure] if one of RocksDB's own flushes or compactions has failed.
+  ///
+  /// This is polled because RocksDB's Java event listener cannot represent all kinds of background
+  /// errors, among them that of a flush without a write-ahead log.
+  public void checkBackgroundErrors() {
+    try {
+      if (db.getLongProperty("rocksdb.background-errors") > 0) {
+        try (WriteBatch empty = new WriteBatch()) {
+          db.write(noLog, empty); // throws the original error, which names the file
+        }
+        throw new RocksDBException("see " + db.getName() + "/LOG");
+      }
+    } catch (RocksDBException e) {
+      throw failed("background flush or compaction", e);
+    }
+  }
+
   /// Adds a reference, which must be returned with [#release()].
   public void retain() {
     long count = references.get();
@@ -207,7 +262,7 @@ public final class StateDb implements AutoCloseable {
     try {
       return db.get(handle(family), key);
     } catch (RocksDBException e) {
-      throw StorageFailure.of("read", e);
+      throw failed("read", e);
     }
   }
 
@@ -216,7 +271,7 @@ public final class StateDb implements AutoCloseable {
       return db.get(handle(family), options, key);
     } catch (RocksDBException e) {
       ReadLimit.abortIfReached(e);
-      throw StorageFailure.of("read", e);
+      throw failed("read", e);
     }
   }
 
@@ -240,7 +295,7 @@ public final class StateDb implements AutoCloseable {
     if (snapshot != null) {
       options.setSnapshot(snapshot);
     }
-    return DbCursor.of(db, handle(family), from, end, options);
+    return DbCursor.of(db, handle(family), from, end, options, this::failed);
   }
 
   /// A cursor on the last row of `[from, end)`.
@@ -251,7 +306,7 @@ public final class StateDb implements AutoCloseable {
         new ReadOptions().setIterateLowerBound(lowerBound).setIterateUpperBound(upperBound);
     RocksIterator iterator = db.newIterator(handle(family), options);
     iterator.seekToLast();
-    return new DbCursor(iterator, options, lowerBound, upperBound);
+    return new DbCursor(iterator, options, this::failed, lowerBound, upperBound);
   }
 
   /// The state after everything that was written so far. The caller closes it.
@@ -278,7 +333,7 @@ public final class StateDb implements AutoCloseable {
     try {
       db.write(noLog, batch);
     } catch (RocksDBException e) {
-      throw StorageFailure.of("write", e);
+      throw failed("write", e);
     } finally {
       finishedWrites.incrementAndGet();
     }
@@ -302,7 +357,7 @@ public final class StateDb implements AutoCloseable {
         db.setOptions(handle(family), merges);
       }
     } catch (RocksDBException e) {
-      throw StorageFailure.of("set options", e);
+      throw failed("set options", e);
     }
   }
 
@@ -317,7 +372,7 @@ public final class StateDb implements AutoCloseable {
     try (FlushOptions options = new FlushOptions().setWaitForFlush(true)) {
       db.flush(options, handles);
     } catch (RocksDBException e) {
-      throw StorageFailure.of("flush", e);
+      throw failed("flush", e);
     }
   }
 
@@ -329,7 +384,7 @@ public final class StateDb implements AutoCloseable {
     try {
       db.deleteFilesInRanges(handle(Family.HISTORY), range, false);
     } catch (RocksDBException e) {
-      throw StorageFailure.of("drop history files", e);
+      throw failed("drop history files", e);
     }
   }
 
@@ -343,7 +398,7 @@ public final class StateDb implements AutoCloseable {
       db.deleteRange(
           handle(Family.HISTORY), noLog, KeyLayout.historyKey(0, 0), KeyLayout.historyKey(main, 0));
     } catch (RocksDBException e) {
-      throw StorageFailure.of("remove history", e);
+      throw failed("remove history", e);
     }
   }
 
@@ -355,12 +410,12 @@ public final class StateDb implements AutoCloseable {
         db.compactRange(handle(family));
       }
     } catch (RocksDBException e) {
-      throw StorageFailure.of("rewrite files", e);
+      throw failed("rewrite files", e);
     }
   }
 
   /// Flushes the current state, and writes hard links to its files into `directory`, which must not
-  /// exist.
+  /// exist. A failure is not reported to [#failures()]: it may concern only the copy.
   public void checkpoint(Path directory) {
     try (Checkpoint checkpoint = Checkpoint.create(db)) {
       checkpoint.createCheckpoint(directory.toString());
@@ -381,7 +436,7 @@ public final class StateDb implements AutoCloseable {
       }
       return bytes;
     } catch (RocksDBException e) {
-      throw StorageFailure.of("size", e);
+      throw failed("size", e);
     }
   }
 

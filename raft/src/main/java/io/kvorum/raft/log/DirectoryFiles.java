@@ -10,10 +10,14 @@ import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
 import java.nio.channels.OverlappingFileLockException;
+import java.nio.file.FileSystemException;
 import java.nio.file.Files;
+import java.nio.file.OpenOption;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -24,6 +28,7 @@ import org.jspecify.annotations.Nullable;
 /// the writer's channel.
 public final class DirectoryFiles implements LogFiles {
   private final Path directory;
+  private final Set<ChannelFile> openFiles = ConcurrentHashMap.newKeySet();
 
   private DirectoryFiles(Path directory) {
     this.directory = directory;
@@ -75,17 +80,17 @@ public final class DirectoryFiles implements LogFiles {
 
   @Override
   public LogFile create(String name) throws IOException {
-    return new ChannelFile(PrivateFiles.open(directory.resolve(name), CREATE_NEW, READ, WRITE));
+    return openFile(name, CREATE_NEW, READ, WRITE);
   }
 
   @Override
   public LogFile open(String name) throws IOException {
-    return new ChannelFile(FileChannel.open(directory.resolve(name), READ, WRITE));
+    return openFile(name, READ, WRITE);
   }
 
   @Override
   public LogFile openToRead(String name) throws IOException {
-    return new ChannelFile(FileChannel.open(directory.resolve(name), READ));
+    return openFile(name, READ);
   }
 
   @Override
@@ -95,6 +100,11 @@ public final class DirectoryFiles implements LogFiles {
         directory.resolve(to),
         StandardCopyOption.ATOMIC_MOVE,
         StandardCopyOption.REPLACE_EXISTING);
+    for (ChannelFile file : openFiles) {
+      if (file.path.endsWith(from)) {
+        file.path = directory.resolve(to);
+      }
+    }
   }
 
   @Override
@@ -115,42 +125,95 @@ public final class DirectoryFiles implements LogFiles {
   private static void force(Path directory) throws IOException {
     try (FileChannel channel = FileChannel.open(directory, READ)) {
       channel.force(true);
+    } catch (IOException e) {
+      throw named(directory, e);
     }
   }
 
-  private record ChannelFile(FileChannel channel) implements LogFile {
+  /// Adds the path to an error of a system call, which [FileChannel] reports without one.
+  /// Subclasses either have the path already, or mean something else, such as an interrupt.
+  private static IOException named(Path path, IOException failure) {
+    if (failure.getClass() != IOException.class) {
+      return failure;
+    }
+    IOException named = new FileSystemException(path.toString(), null, failure.getMessage());
+    named.initCause(failure);
+    return named;
+  }
+
+  private LogFile openFile(String name, OpenOption... options) throws IOException {
+    Path path = directory.resolve(name);
+    ChannelFile file = new ChannelFile(PrivateFiles.open(path, options), path);
+    openFiles.add(file);
+    return file;
+  }
+
+  private final class ChannelFile implements LogFile {
+    private final FileChannel channel;
+    private volatile Path path; // follows renames: a segment is written under another name first
+
+    ChannelFile(FileChannel channel, Path path) {
+      this.channel = channel;
+      this.path = path;
+    }
+
     @Override
     public int write(ByteBuffer source, long position) throws IOException {
-      return channel.write(source, position);
+      try {
+        return channel.write(source, position);
+      } catch (IOException e) {
+        throw named(path, e);
+      }
     }
 
     @Override
     public int read(ByteBuffer target, long position) throws IOException {
-      return channel.read(target, position);
+      try {
+        return channel.read(target, position);
+      } catch (IOException e) {
+        throw named(path, e);
+      }
     }
 
     @Override
     public void forceData() throws IOException {
-      channel.force(false);
+      try {
+        channel.force(false);
+      } catch (IOException e) {
+        throw named(path, e);
+      }
     }
 
     @Override
     public void forceAll() throws IOException {
-      channel.force(true);
+      try {
+        channel.force(true);
+      } catch (IOException e) {
+        throw named(path, e);
+      }
     }
 
     @Override
     public long size() throws IOException {
-      return channel.size();
+      try {
+        return channel.size();
+      } catch (IOException e) {
+        throw named(path, e);
+      }
     }
 
     @Override
     public void truncate(long size) throws IOException {
-      channel.truncate(size);
+      try {
+        channel.truncate(size);
+      } catch (IOException e) {
+        throw named(path, e);
+      }
     }
 
     @Override
     public void close() throws IOException {
+      openFiles.remove(this);
       channel.close();
     }
   }

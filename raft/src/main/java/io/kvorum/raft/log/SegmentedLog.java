@@ -11,6 +11,7 @@ import io.kvorum.raft.log.LogFiles.AutoCloseableLock;
 import io.kvorum.raft.log.LogRecord.MarkerMode;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.file.NoSuchFileException;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
@@ -139,7 +140,17 @@ public final class SegmentedLog implements LogStore {
 
   @Override
   public List<Entry> read(long fromIndex, long toIndexExclusive, long maxBytes) throws IOException {
-    return new EntryReader(files, index.view()).read(fromIndex, toIndexExclusive, maxBytes);
+    EntryIndex.View view = index.view();
+    try {
+      return new EntryReader(files, view).read(fromIndex, toIndexExclusive, maxBytes);
+    } catch (DroppedEntriesException e) {
+      if (e.getCause() instanceof NoSuchFileException missing
+          && index.view().firstIndex() == view.firstIndex()) { // nothing was dropped meanwhile
+        throw UnusableLogException.corrupt(
+            String.valueOf(missing.getFile()), "the segment is missing");
+      }
+      throw e;
+    }
   }
 
   @Override

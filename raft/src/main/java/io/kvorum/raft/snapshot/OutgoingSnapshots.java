@@ -13,7 +13,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /// Keeps the checkpoints that this member has taken for other members, as long as one of them may
-/// need them. Owned by the thread `snapshots`, except for [#pinnedIndex].
+/// need them. Owned by the thread `snapshots`, except for [#pinnedIndex] and [#verify].
 public final class OutgoingSnapshots {
   private static final Logger LOG = LoggerFactory.getLogger(OutgoingSnapshots.class);
   private static final long NOTHING = Long.MAX_VALUE;
@@ -90,6 +90,11 @@ public final class OutgoingSnapshots {
       delete(directory);
       return Optional.empty();
     }
+  }
+
+  /// Stops the member if the files of a checkpoint are damaged. Called by the thread that sends it.
+  void verify(OutgoingSnapshot snapshot) {
+    store.verifyOutgoing(snapshot.directory());
   }
 
   /// Deletes the checkpoints that no member needs any more.

@@ -21,6 +21,7 @@ final class OutgoingStream {
   private final SnapshotConnection connection;
   private final ByteBuffer buffer; // for one chunk at a time
   private final Pace pace;
+  private boolean areFilesSuspect;
 
   OutgoingStream(
       OutgoingSnapshot snapshot, SnapshotConnection connection, int chunkBytes, Pace pace) {
@@ -46,6 +47,7 @@ final class OutgoingStream {
         send(file);
       }
     }
+    areFilesSuspect = true;
     switch (connection.receive()) {
       case Verdict verdict -> {
         if (verdict.outcome() != Verdict.Outcome.DELIVERED) {
@@ -56,7 +58,14 @@ final class OutgoingStream {
     }
   }
 
+  /// Whether damaged files could explain why [#run] failed: they could not be read, or the receiver
+  /// got all of them and did not accept them.
+  boolean areFilesSuspect() {
+    return areFilesSuspect;
+  }
+
   private void send(int number) throws IOException {
+    areFilesSuspect = true;
     SnapshotFile file = snapshot.files().get(number);
     CRC32C crc = new CRC32C();
     try (FileChannel bytes = FileChannel.open(snapshot.directory().resolve(file.name()))) {
@@ -69,11 +78,20 @@ final class OutgoingStream {
         buffer.flip();
         crc.update(buffer.duplicate());
         pace.await(buffer.remaining());
-        connection.send(Chunk.of(number, offset, UnsafeByteOperations.unsafeWrap(buffer)));
+        transmit(Chunk.of(number, offset, UnsafeByteOperations.unsafeWrap(buffer)));
         offset += buffer.remaining();
       }
     }
-    connection.send(new FileEnd(number, (int) crc.getValue()));
+    transmit(new FileEnd(number, (int) crc.getValue()));
+  }
+
+  private void transmit(SnapshotMessage message) throws IOException {
+    try {
+      connection.send(message);
+    } catch (IOException e) {
+      areFilesSuspect = false;
+      throw e;
+    }
   }
 
   private static IOException refused(Verdict verdict) {

@@ -13,6 +13,7 @@ import io.kvorum.raft.snapshot.SnapshotMessage.Resume;
 import io.kvorum.raft.snapshot.SnapshotMessage.Verdict;
 import io.kvorum.raft.snapshot.SnapshotMessage.Verdict.Outcome;
 import java.io.IOException;
+import java.nio.file.FileSystemException;
 import java.util.Optional;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -87,6 +88,8 @@ public final class SnapshotReceiver implements SnapshotInbox, AutoCloseable {
       } finally {
         endTurn();
       }
+    } catch (FileSystemException e) {
+      store.diskFailed(e);
     } catch (IOException e) {
       LOG.atWarn()
           .addKeyValue("peer", peer)
@@ -196,6 +199,7 @@ public final class SnapshotReceiver implements SnapshotInbox, AutoCloseable {
     } catch (IOException e) {
       if (files.isComplete()) {
         incoming = Optional.empty(); // complete but wrong files are of no use
+        SnapshotFolder.deleteTree(folder.incoming());
       }
       throw e;
     } finally {

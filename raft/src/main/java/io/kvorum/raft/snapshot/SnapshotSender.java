@@ -154,12 +154,18 @@ public final class SnapshotSender implements AutoCloseable {
   private void send(OutgoingSnapshot snapshot, Envelope offer) throws IOException {
     log(LOG.atInfo(), snapshot, offer).log("sending snapshot");
     try (SnapshotConnection connection = network.open(offer.to())) {
+      OutgoingStream stream = new OutgoingStream(snapshot, connection, limits.chunkBytes(), pace);
       open.add(connection);
       try {
         if (isClosed) {
           throw new IOException("this member stops");
         }
-        new OutgoingStream(snapshot, connection, limits.chunkBytes(), pace).run(offer);
+        stream.run(offer);
+      } catch (IOException e) {
+        if (stream.areFilesSuspect() && !isClosed) {
+          snapshots.verify(snapshot); // or a damaged file would be sent again forever
+        }
+        throw e;
       } finally {
         open.remove(connection);
       }

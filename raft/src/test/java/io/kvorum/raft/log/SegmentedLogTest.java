@@ -156,4 +156,17 @@ class SegmentedLogTest {
   private static int segments(FaultyFiles files) throws IOException {
     return (int) files.list().stream().filter(name -> name.endsWith(".segment")).count();
   }
+
+  @Test
+  void segmentDeletedBehindTheLog_read_isDamageAndNotADroppedPrefix() throws IOException {
+    FaultyFiles disk = LogFixture.founded();
+    try (SegmentedLog log = LogFixture.open(disk).log()) {
+      LogFixture.append(log, LogFixture.write(LogFixture.entries(1, 2, 3, 20)));
+      disk.delete(SegmentName.of(1));
+
+      assertThatThrownBy(() -> log.read(2, 3, Long.MAX_VALUE))
+          .isInstanceOf(UnusableLogException.class)
+          .hasMessageContaining(SegmentName.of(1));
+    }
+  }
 }

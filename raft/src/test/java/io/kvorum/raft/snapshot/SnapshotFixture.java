@@ -96,6 +96,8 @@ public final class SnapshotFixture implements AutoCloseable {
     final Map<String, byte[]> files = new TreeMap<>();
     volatile SnapshotMarker marker = markerOf(1);
     final AtomicInteger checkpoints = new AtomicInteger();
+    final AtomicInteger verifications = new AtomicInteger();
+    final BlockingQueue<IOException> diskFailures = new LinkedBlockingQueue<>();
     volatile boolean isFailing;
 
     /// The state after this entry.
@@ -123,6 +125,16 @@ public final class SnapshotFixture implements AutoCloseable {
       if (isFailing) {
         throw new IOException("not what was promised");
       }
+    }
+
+    @Override
+    public void verifyOutgoing(Path directory) {
+      verifications.incrementAndGet();
+    }
+
+    @Override
+    public void diskFailed(IOException cause) {
+      diskFailures.add(cause);
     }
 
     @Override

@@ -325,4 +325,25 @@ class SnapshotStreamTest {
     assertThat(pace.reserve(100)).isEqualTo(now[0]);
     assertThat(pace.reserve(1)).isEqualTo(now[0] + Duration.ofMillis(100).toNanos());
   }
+
+  @Test
+  void receiverRejectsTheFiles_streamed_senderVerifiesItsCheckpoint() throws Exception {
+    members.receiving.isFailing = true;
+
+    assertThat(members.deliver()).isEqualTo(Delivery.FAILED);
+
+    assertThat(members.sending.verifications).hasValue(1);
+    assertThat(members.receiving.diskFailures).isEmpty();
+  }
+
+  @Test
+  void receiverCannotWrite_streamed_reportsItsDisk() throws Exception {
+    Files.delete(directory.resolve("receiver"));
+    Files.createFile(directory.resolve("receiver"));
+
+    assertThat(members.deliver()).isEqualTo(Delivery.FAILED);
+
+    assertThat(SnapshotFixture.next(members.receiving.diskFailures))
+        .hasMessageContaining("receiver");
+  }
 }

@@ -1,0 +1,148 @@
+package io.kvorum.mvcc;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
+
+import io.kvorum.mvcc.rocks.StorageFailure;
+import io.kvorum.mvcc.rocks.StoreUnusable;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Flips a bit in table files, and checks that the store reports it whoever finds it (decision 41).
+@Timeout(120)
+class DamagedTableTest {
+  private static final String VALUE = "this value gets damaged";
+
+  @TempDir private Path directory;
+
+  private final CompletableFuture<Throwable> failure = new CompletableFuture<>();
+  private TestStore store;
+  private long damagedRevision;
+
+  @BeforeEach
+  void openDamaged() throws IOException {
+    try (TestStore intact = TestStore.in(database())) {
+      // Merging two overlapping files leaves one that RocksDB does not rewrite by itself.
+      intact.put("a", "first");
+      intact.put("z", "last");
+      intact.defragment();
+      damagedRevision = intact.put("m", VALUE).getFirst().revision();
+      intact.put("large", "v".repeat(100_000)); // what a start reads is in other blocks
+      intact.put("z", "last");
+      intact.defragment();
+    }
+    for (Path table : tables()) {
+      byte[] bytes = Files.readAllBytes(table);
+      int at = new String(bytes, StandardCharsets.ISO_8859_1).indexOf(VALUE);
+      if (at >= 0) {
+        bytes[at] ^= 1;
+        Files.write(table, bytes);
+      }
+    }
+    store = TestStore.in(database());
+    store.store().onFailure(failure::complete);
+  }
+
+  @AfterEach
+  void close() {
+    store.store().closeWithoutFlush();
+  }
+
+  private Path database() {
+    return directory.resolve("db");
+  }
+
+  private List<Path> tables() throws IOException {
+    try (Stream<Path> files = Files.list(database())) {
+      return files.filter(file -> file.toString().endsWith(".sst")).toList();
+    }
+  }
+
+  private void assertReported(ThrowingCallable operation) {
+    assertThatThrownBy(operation).isInstanceOf(StorageFailure.class);
+    assertThat(failure).isDone();
+    assertThat(failure.join()).hasMessageContaining(".sst");
+  }
+
+  @Test
+  void damagedBlock_get_failsTheStore() {
+    assertReported(() -> store.range(RangeQuery.all(TestStore.single("m")), 0));
+  }
+
+  @Test
+  void damagedBlock_range_failsTheStore() {
+    assertReported(() -> store.pairs(0));
+  }
+
+  @Test
+  void damagedBlock_historyRead_failsTheStore() {
+    assertReported(() -> store.history(damagedRevision));
+  }
+
+  @Test
+  void damagedBlock_changesRead_failsTheStore() {
+    try (RevisionCursor changes =
+        store.store().changes(damagedRevision, RevisionCursor.Previous.READ)) {
+      assertReported(changes::next);
+    }
+  }
+
+  @Test
+  void damagedBlock_hashed_failsTheStore() {
+    assertReported(() -> store.hashKv(0));
+  }
+
+  @Test
+  void damagedBlock_compactedInTheBackground_failsAnIdleStore() throws Exception {
+    // RocksDB compacts four overlapping files at the latest, and tries again when it is reopened.
+    var _ =
+        catchThrowable(
+            () -> {
+              for (int files = 0; files < 4; files++) {
+                store.put("a", "first");
+                store.put("n", "behind the damaged key");
+                store.store().flush();
+              }
+            });
+    CompletableFuture<Throwable> whileIdle = new CompletableFuture<>();
+
+    store.crash();
+    store.store().onFailure(whileIdle::complete);
+
+    assertThat(whileIdle.get(60, TimeUnit.SECONDS)).hasMessageContaining(".sst");
+  }
+
+  @Test
+  void damagedBlock_checkpointVerified_isRejected() {
+    Path checkpoint = directory.resolve("checkpoint");
+    store.store().checkpoint(checkpoint);
+
+    assertThatThrownBy(() -> MvccStore.verify(checkpoint, directory)).hasMessageContaining(".sst");
+  }
+
+  @Test
+  void currentFileLost_openedTwice_isRefusedAndTheTablesStay() throws IOException {
+    store.store().closeWithoutFlush();
+    List<Path> tables = tables();
+    Files.delete(database().resolve("CURRENT"));
+
+    for (int start = 0; start < 2; start++) { // the first attempt must not leave a new `CURRENT`
+      assertThatThrownBy(() -> TestStore.in(database()).close()).isInstanceOf(StoreUnusable.class);
+    }
+
+    assertThat(tables()).containsExactlyInAnyOrderElementsOf(tables);
+  }
+}
