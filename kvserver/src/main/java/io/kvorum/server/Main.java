@@ -67,6 +67,7 @@ public final class Main {
 
   private static void run(MemberConfig config) {
     NetworkMemory.limit(config.requests().directMemoryBytes());
+    GcWatchdog.start(System::nanoTime, Runtime.getRuntime()::halt);
     Member member;
     AtomicBoolean isRemoved = new AtomicBoolean();
     try {
