@@ -161,6 +161,7 @@ final class ClientApi {
             standing,
             leaderStreams,
             new CallStart(access, replica.reads()::whenReady, threads.loops()),
+            threads.inflaters(),
             metrics.calls(),
             threads.nanoClock());
     Writes writes = new Writes(commands, quota, headers, threads.loops(), replica.self(), access);
@@ -202,7 +203,10 @@ final class ClientApi {
     Proposals proposals = replica.proposals();
     return new WriteAuthorization(
         new WriteAdmission(
-            proposals::submit, config.consensus().requestTimeout(), threads.nanoClock()),
+            proposals::submit,
+            access::areShort,
+            config.consensus().requestTimeout(),
+            threads.nanoClock()),
         access,
         replica.reads()::whenReady,
         (requester, command) ->
@@ -262,13 +266,12 @@ final class ClientApi {
   private LeaseService leases(AccessControl access, Writes writes, LargeReads large) {
     long minTtlSeconds = (3 * config.consensus().electionTimeout().toMillis() + 1999) / 2000;
     long maxLeases = HeapLimits.ofProcess().maxLeases();
+    FairLessor lessor =
+        new FairLessor(cluster.lessor(), config.consensus().requestTimeout(), threads.nanoClock());
+    threads.every(TICK_MILLIS, lessor::tick);
     return new LeaseService(
         writes,
-        metrics
-            .requests()
-            .around(
-                new FairLessor(
-                    cluster.lessor(), config.consensus().requestTimeout(), threads.nanoClock())),
+        metrics.requests().around(lessor),
         headers,
         access,
         threads.loops(),

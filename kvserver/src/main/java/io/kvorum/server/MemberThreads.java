@@ -24,6 +24,7 @@ final class MemberThreads {
   private final ExecutorService background;
   private final ReadThreads reads;
   private final Executor leaseChecks;
+  private final Executor inflaters;
   private final Executor passwords;
   private final ExecutorService backups;
   private final ScheduledExecutorService clock;
@@ -44,6 +45,7 @@ final class MemberThreads {
             fairPool("bulk-read", Math.max(2, cores - 1)),
             fairPool("streamed-read", ReadBudget.MAX_STREAMED));
     this.leaseChecks = fairPool("lease-check", 2);
+    this.inflaters = fairPool("inflate", Math.max(2, cores / 2));
     this.passwords = fairPool("password", Math.max(2, cores / 2));
     this.clock = Executors.newSingleThreadScheduledExecutor(named("clock"));
     this.backups = Executors.newCachedThreadPool(named("backups"));
@@ -83,6 +85,11 @@ final class MemberThreads {
   /// Checks the permissions of keep-alives whose lease has many keys.
   Executor leaseChecks() {
     return leaseChecks;
+  }
+
+  /// Decompresses requests.
+  Executor inflaters() {
+    return inflaters;
   }
 
   /// Hashes and checks passwords.

@@ -207,13 +207,16 @@ public final class ClientBudget {
     }
     List<Eviction> evicted = new ArrayList<>();
     synchronized (lock) {
-      while (usedBytes.get() - closingBytes.get() > limitBytes && !cause.isClosed()) {
+      while (usedBytes.get() - closingBytes.get() > limitBytes
+          && !cause.isClosed()
+          && !isWithinReserve(cause.share())) {
         Share payer = payer(cause.share(), Share::openBytes);
         evicted.add(evict(payer.largest().orElse(cause), "out of memory"));
       }
       // An evicted connection frees its memory a little later. Its tenant must not outrun that.
       if (usedBytes.get() > limitBytes + limitBytes / 4
           && !cause.isClosed()
+          && !isWithinReserve(cause.share())
           && cause.chargedBytes() > MIN_SHARE_BYTES / 8
           && payer(cause.share(), share -> share.bytes.get()).equals(cause.share())) {
         evicted.add(evict(cause, "out of memory"));
@@ -230,9 +233,20 @@ public final class ClientBudget {
 
   @GuardedBy("lock")
   private boolean anonymousPay(Share claimant, ToLongFunction<Share> bytes) {
-    return claimant.isAnonymous
-        || shares.values().stream().filter(share -> share.isAnonymous).mapToLong(bytes).sum()
-            > limitBytes / ANONYMOUS_RESERVE_DIVISOR;
+    return claimant.isAnonymous || anonymousExceedReserve(bytes);
+  }
+
+  /// The reserve comes on top of the limit if users have filled that. They then pay for it with
+  /// their own next allocation.
+  @GuardedBy("lock")
+  private boolean isWithinReserve(Share claimant) {
+    return claimant.isAnonymous && !anonymousExceedReserve(share -> share.bytes.get());
+  }
+
+  @GuardedBy("lock")
+  private boolean anonymousExceedReserve(ToLongFunction<Share> bytes) {
+    return shares.values().stream().filter(share -> share.isAnonymous).mapToLong(bytes).sum()
+        > limitBytes / ANONYMOUS_RESERVE_DIVISOR;
   }
 
   @GuardedBy("lock")

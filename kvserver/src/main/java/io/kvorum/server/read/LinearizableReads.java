@@ -112,7 +112,8 @@ public final class LinearizableReads implements AutoCloseable {
       loop.execute(callback::ready);
       return;
     }
-    if (pending.incrementAndGet() > limits.pending()) {
+    // Lease requests have limits of their own, and must not fail because of a flood of reads.
+    if (pending.incrementAndGet() > limits.pending() && need != Need.LEASES) {
       pending.decrementAndGet();
       loop.execute(() -> callback.failed(ReadFailure.TOO_MANY_REQUESTS));
       return;

@@ -94,6 +94,7 @@ public final class ClientPort implements AutoCloseable {
             .bossEventLoopGroup(loops.group())
             .workerEventLoopGroup(loops.group())
             .directExecutor()
+            .decompressorRegistry(DeferredGzip.REGISTRY)
             .withOption(ChannelOption.SO_BACKLOG, PortLimits.ACCEPT_BACKLOG);
     bound(builder);
     keepAlive(builder);

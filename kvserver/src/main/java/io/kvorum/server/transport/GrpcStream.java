@@ -26,6 +26,9 @@ final class GrpcStream implements CallStream {
   /// The heap objects with which grpc-java holds on to one DATA frame, however short.
   private static final int FRAME_OVERHEAD_BYTES = 128;
 
+  /// Messages that need no more than this, such as keep-alives, are never rejected.
+  private static final int SMALL_BYTES = 2 << 10;
+
   private final ChannelHandlerContext context;
   private final Http2ConnectionEncoder encoder;
   private final Http2Stream stream;
@@ -87,7 +90,7 @@ final class GrpcStream implements CallStream {
             : 0;
     long bytes = reservedBytes + (input.frames + input.queuedFrames) * FRAME_OVERHEAD_BYTES;
     long change = bytes - input.chargedBytes;
-    if (!beginsMessage || reservedBytes == 0) {
+    if (!beginsMessage || reservedBytes <= SMALL_BYTES) {
       account.charge(change);
     } else if (!account.tryCharge(change)) {
       reject(Rejection.OVER_BUDGET);

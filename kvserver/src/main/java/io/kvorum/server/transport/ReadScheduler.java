@@ -18,26 +18,20 @@ import java.util.function.LongSupplier;
 /// Shares the time of one event loop among its connections (decision 39).
 ///
 /// Each connection gets one socket read per iteration of the loop, sized so that processing it
-/// takes about a millisecond. A connection that overruns this, for example with highly compressed
-/// requests, is suspended. Suspended connections resume in fair order, one per iteration, so
-/// together they delay the others by one read at most. After a gross overrun they also pause for as
-/// long as it took, which leaves half of the time to everyone else.
+/// takes about a millisecond. A connection that overruns this, for example with requests that are
+/// expensive to decode, is suspended. Suspended connections resume in fair order, one per
+/// iteration, so together they delay the others by one read at most.
 ///
 /// Owned by the event loop.
 final class ReadScheduler {
   private static final long QUANTUM_NANOS = 1_000_000;
 
-  /// Overruns below this are more likely a garbage collection or a context switch.
-  private static final long GROSS_OVERRUN_NANOS = 10 * QUANTUM_NANOS;
-
-  private static final long MAX_PAUSE_NANOS = 100 * QUANTUM_NANOS;
   private static final int MIN_READ_BYTES = 2 << 10;
   private static final int MAX_READ_BYTES = 128 << 10;
 
   private final EventLoop loop;
   private final LongSupplier nanoClock;
   private final FairQueue<Reader> suspended = new FairQueue<>();
-  private long pauseNanos; // before the next connection resumes
 
   ReadScheduler(EventLoop loop, LongSupplier nanoClock) {
     this.loop = loop;
@@ -52,9 +46,6 @@ final class ReadScheduler {
   }
 
   private void suspend(Reader reader) {
-    if (reader.spentNanos > GROSS_OVERRUN_NANOS) {
-      pauseNanos = Math.min(reader.spentNanos, MAX_PAUSE_NANOS);
-    }
     if (suspended.isEmpty()) {
       resumeAfterPoll();
     }
@@ -67,11 +58,6 @@ final class ReadScheduler {
   }
 
   private void resumeNext() {
-    if (pauseNanos > 0) {
-      var _ = loop.schedule(this::resumeNext, pauseNanos, TimeUnit.NANOSECONDS);
-      pauseNanos = 0;
-      return;
-    }
     FairQueue<Reader>.Entry next = suspended.take();
     suspended.complete(next, next.item().spentNanos);
     if (!suspended.isEmpty()) {
@@ -98,8 +84,9 @@ final class ReadScheduler {
 
     @Override
     public void channelRead(ChannelHandlerContext context, Object message) {
-      // Netty drains the socket of a client that has hung up, even if reading is suspended.
-      if (isSuspended || account.isClosed()) {
+      // A second read in one iteration means that Netty is draining the socket of a client that has
+      // hung up. A first one may still have been requested before the connection was suspended.
+      if ((isSuspended && readBytes > 0) || account.isClosed()) {
         ReferenceCountUtil.release(message);
         Farewell.cut(channel);
         return;
@@ -108,7 +95,7 @@ final class ReadScheduler {
       long startNanos = nanoClock.getAsLong();
       context.fireChannelRead(message);
       spentNanos += nanoClock.getAsLong() - startNanos;
-      if (spentNanos > 2 * QUANTUM_NANOS) {
+      if (spentNanos > 2 * QUANTUM_NANOS && !isSuspended) {
         isSuspended = true;
         wasAutoRead = channel.config().isAutoRead();
         channel.config().setAutoRead(false);

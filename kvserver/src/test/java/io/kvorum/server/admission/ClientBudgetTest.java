@@ -40,9 +40,18 @@ class ClientBudgetTest {
   void budgetFullOfUsers_anonymousClientAllocates_paysItself() {
     user("alice").chargeHeap(31 * MIB);
 
-    anonymous("10.0.0.1").chargeBuffer(2 * MIB);
+    anonymous("10.0.0.1").chargeBuffer(5 * MIB);
 
     assertThat(evicted).containsExactly("10.0.0.1");
+  }
+
+  @Test
+  void budgetFullOfUsers_healthCheckArrives_isServedFromTheReserve() {
+    user("alice").chargeHeap(32 * MIB);
+
+    anonymous("10.0.0.1").chargeBuffer(20_000);
+
+    assertThat(evicted).isEmpty();
   }
 
   @Test
@@ -124,7 +133,7 @@ class ClientBudgetTest {
       calls.get(random.nextInt(calls.size())).charge(random.nextLong(12 * MIB));
       calls.stream().filter(call -> call.connection().isClosed()).forEach(CallAccount::end);
       calls.removeIf(CallAccount::hasEnded);
-      assertThat(budget.usedBytes()).isBetween(0L, 32 * MIB);
+      assertThat(budget.usedBytes()).isBetween(0L, 36 * MIB);
       assertThat(calls).hasSizeLessThanOrEqualTo(8);
     }
 

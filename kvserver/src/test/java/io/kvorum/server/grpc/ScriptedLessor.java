@@ -40,6 +40,10 @@ final class ScriptedLessor implements Lessor {
     asked.add(new Asked<>(List.of(), loop, callback));
   }
 
+  int waitingCount() {
+    return asked.size();
+  }
+
   /// Waits for the next request and returns it. The caller must know its type.
   @SuppressWarnings("unchecked")
   <T> Asked<T> next() {

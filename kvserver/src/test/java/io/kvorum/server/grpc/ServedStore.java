@@ -172,6 +172,7 @@ final class ServedStore implements AutoCloseable {
                     standing,
                     streams,
                     new CallStart(access, this::whenReady, loops()),
+                    threads,
                     meters,
                     clock)
                 .bind(services()));

@@ -3,7 +3,9 @@ package io.kvorum.server.grpc.call;
 import com.google.protobuf.MessageLite;
 import io.grpc.Context;
 import io.grpc.Status;
+import io.kvorum.mvcc.KeyRange;
 import io.kvorum.mvcc.MvccStore;
+import io.kvorum.mvcc.RangeQuery;
 import io.kvorum.mvcc.ReadTxn;
 import io.kvorum.mvcc.rocks.ReadLimit;
 import io.kvorum.server.admission.CallAccount;
@@ -13,6 +15,7 @@ import io.kvorum.server.auth.RequiredAccess;
 import io.kvorum.server.auth.Tokens;
 import io.kvorum.server.command.AuthRefusal;
 import io.kvorum.server.command.Requester;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
@@ -196,6 +199,18 @@ public final class AccessControl {
             loop.execute(() -> proceed.accept(refusal));
           }
         });
+  }
+
+  /// Whether the ranges together hold only a few keys now, and those are in memory. It is cheap
+  /// enough for an event loop, and reveals nothing to the caller.
+  public boolean areShort(List<KeyRange> ranges) {
+    try (ReadTxn newest = store.read()) {
+      newest.limitTo(INLINE);
+      ranges.forEach(range -> newest.range(RangeQuery.all(range), 0));
+      return true;
+    } catch (ReadLimit.Exceeded _) {
+      return false;
+    }
   }
 
   /// Pins the newest state of the store for a range or a transaction of the current call. The

@@ -4,6 +4,7 @@ import io.grpc.Context;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
+import io.kvorum.server.admission.CallAccount;
 import io.kvorum.server.read.LinearizableReads;
 import io.kvorum.server.read.LinearizableReads.Need;
 import io.kvorum.server.read.ReadFailure;
@@ -29,6 +30,10 @@ public final class CallStart implements CallChecks.Start {
     this.loops = loops;
   }
 
+  EventLoops loops() {
+    return loops;
+  }
+
   AccessControl access() {
     return access;
   }
@@ -42,12 +47,15 @@ public final class CallStart implements CallChecks.Start {
     }
     LateListener<Q> late = new LateListener<>();
     Context context = Context.current();
+    CallAccount account = CallAccount.current();
+    account.retain(); // the headers stay in memory even if the call is cancelled
     gate.whenReady(
         loops.current(),
         Need.EFFECT,
         new LinearizableReads.Callback() {
           @Override
           public void ready() {
+            account.release();
             if (!call.isCancelled()) {
               context.run(() -> late.begin(caller.start(call, headers, handler)));
             }
@@ -55,6 +63,7 @@ public final class CallStart implements CallChecks.Start {
 
           @Override
           public void failed(ReadFailure failure) {
+            account.release();
             call.close(GrpcErrors.statusOf(failure), new Metadata());
           }
         });

@@ -13,6 +13,7 @@ import io.kvorum.server.auth.CallRule;
 import io.kvorum.server.command.AuthRefusal;
 import io.kvorum.server.config.RequestSizes;
 import java.util.List;
+import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
 
 /// Wraps each service of the client API. A call first passes [CallCounting], then [CallChecks],
@@ -24,15 +25,17 @@ public final class ClientServices {
   private final CallMeters meters;
   private final LongSupplier nanoClock;
 
+  /// @param inflaters decompresses requests
   public ClientServices(
       RequestSizes sizes,
       MemberStanding standing,
       LeaderRequiredStreams streams,
       CallStart start,
+      Executor inflaters,
       CallMeters meters,
       LongSupplier nanoClock) {
     this.access = start.access();
-    this.decoding = new RequestDecoding(sizes.decodedBytes(), access);
+    this.decoding = new RequestDecoding(sizes.decodedBytes(), access, inflaters, start.loops());
     this.checks = new CallChecks(standing, streams, start);
     this.meters = meters;
     this.nanoClock = nanoClock;

@@ -1,6 +1,7 @@
 package io.kvorum.server.grpc.call;
 
 import static java.util.stream.Collectors.groupingBy;
+import static java.util.stream.Collectors.toCollection;
 import static java.util.stream.Collectors.toSet;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
@@ -13,6 +14,7 @@ import io.kvorum.server.admission.Tenant;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -42,7 +44,10 @@ public final class ReadBudget {
 
   private static final long MIN_PROGRESS_BYTES = 256 << 10;
 
-  /// How long a client may hold several reservations while another client waits for its first.
+  /// A response that has been held this long is not about to finish.
+  private static final long SLOW_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  /// How long a client may hold more than its share while another client waits for its first.
   private static final long CROWDING_NANOS = TimeUnit.SECONDS.toNanos(4);
 
   private final Limits limits;
@@ -204,6 +209,7 @@ public final class ReadBudget {
               .toList();
       late.forEach(this::dequeue);
       granted = grantWaiting();
+      granted.addAll(backfill(now));
       for (Reservation reservation : held) {
         if ((reservation.hasStalled(now) && !waiting.isEmpty())
             || now - reservation.sinceNanos >= limits.maxHoldNanos(reservation.size.bytes())) {
@@ -216,8 +222,34 @@ public final class ReadBudget {
     overdue.forEach(reservation -> reservation.holder.overdue());
   }
 
+  /// Lets responses that fit overtake one that is stuck behind slow readers. That does not delay
+  /// it, because it has to wait for those in any case.
+  @GuardedBy("lock")
+  private List<Reservation> backfill(long now) {
+    long slowBytes =
+        held.stream()
+            .filter(each -> now - each.sinceNanos >= SLOW_NANOS)
+            .mapToLong(each -> each.bytes)
+            .sum();
+    if (queue.isEmpty() || queue.peek().item().bytes <= limits.budgetBytes() - slowBytes) {
+      return List.of();
+    }
+    Set<ClientId> holders =
+        held.stream().map(each -> each.client).collect(toCollection(HashSet::new));
+    List<Reservation> granted = new ArrayList<>();
+    for (Reservation next : List.copyOf(waiting.keySet())) {
+      if (fits(next) && holders.add(next.client)) {
+        dequeue(next);
+        grant(next);
+        granted.add(next);
+      }
+    }
+    return granted;
+  }
+
   /// If a client that holds nothing has been kept waiting, returns the oldest reservation of one
-  /// that holds several. Other tenants count as a whole, and its own tenant by connection.
+  /// that holds several, or more than half of the budget. Other tenants count as a whole, and its
+  /// own tenant by connection.
   @GuardedBy("lock")
   private Optional<Reservation> crowding(long now) {
     if (waiting.isEmpty()) {
@@ -236,7 +268,7 @@ public final class ReadBudget {
     Function<Reservation, Object> owner =
         each -> each.client.tenant().equals(starved.get()) ? each.client : each.client.tenant();
     return held.stream().collect(groupingBy(owner)).values().stream()
-        .filter(several -> several.size() > 1)
+        .filter(all -> all.size() > 1 || all.getFirst().bytes > limits.budgetBytes() / 2)
         .max(Comparator.comparingLong(all -> all.stream().mapToLong(each -> each.bytes).sum()))
         .map(List::getFirst)
         .filter(oldest -> now - oldest.sinceNanos >= CROWDING_NANOS);
@@ -279,13 +311,18 @@ public final class ReadBudget {
       Reservation next = entry.item();
       queue.complete(entry, next.size.bytes());
       waiting.remove(next);
-      held.add(next);
-      account(next, 1);
-      next.sinceNanos = nanoClock.getAsLong();
-      next.recordProgress(next.sinceNanos);
+      grant(next);
       granted.add(next);
     }
     return granted;
+  }
+
+  @GuardedBy("lock")
+  private void grant(Reservation next) {
+    held.add(next);
+    account(next, 1);
+    next.sinceNanos = nanoClock.getAsLong();
+    next.recordProgress(next.sinceNanos);
   }
 
   @GuardedBy("lock")

@@ -18,7 +18,9 @@ import io.kvorum.server.auth.CallRule;
 import io.kvorum.server.auth.RequiredAccess;
 import io.kvorum.server.grpc.call.RequestMarshaller.Decoded;
 import io.kvorum.server.transport.CallStream;
+import io.kvorum.server.transport.EventLoops;
 import java.util.Optional;
+import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 
 /// Makes a service decode its requests with [RequestMarshaller]. If a message is too large, too
@@ -38,8 +40,13 @@ final class RequestDecoding {
 
   private final int maxRequestBytes;
   private final AccessControl access;
+  private final Executor inflaters;
+  private final EventLoops loops;
 
-  RequestDecoding(int maxRequestBytes, AccessControl access) {
+  /// @param inflaters decompresses requests
+  RequestDecoding(int maxRequestBytes, AccessControl access, Executor inflaters, EventLoops loops) {
+    this.inflaters = inflaters;
+    this.loops = loops;
     this.maxRequestBytes = maxRequestBytes;
     this.access = access;
   }
@@ -61,10 +68,13 @@ final class RequestDecoding {
     MethodDescriptor<Decoded<Q>, A> decoding =
         original.toBuilder(marshaller(original), original.getResponseMarshaller()).build();
     CallRule rule = CallRule.of(original.getFullMethodName());
+    DecodedCalls<Q, A> calls =
+        new DecodedCalls<>(
+            original, method.getServerCallHandler(), rule.atArrival(), rule.atAnswer(), access);
     return ServerMethodDefinition.create(
         decoding,
-        new DecodedCalls<>(
-            original, method.getServerCallHandler(), rule.atArrival(), rule.atAnswer(), access));
+        (call, headers) ->
+            new InflatingListener<>(calls.startCall(call, headers), inflaters, loops));
   }
 
   /// Creates the marshaller for the requests of a generated method. The compiler cannot know that
@@ -190,6 +200,7 @@ final class RequestDecoding {
           }
         }
         case Decoded.Unreadable<Q>(var status) -> refuse(status);
+        case Decoded.Compressed<Q> _ -> throw new IllegalStateException("not inflated");
       }
     }
 

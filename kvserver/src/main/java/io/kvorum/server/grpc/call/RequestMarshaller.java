@@ -19,6 +19,8 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.Arrays;
+import java.util.function.Supplier;
+import java.util.zip.GZIPInputStream;
 
 /// Decodes request messages and enforces the limits on their size and nesting. The error texts are
 /// those of etcd's gRPC library.
@@ -49,15 +51,42 @@ final class RequestMarshaller implements MethodDescriptor.Marshaller<Decoded<Mes
   @Override
   public Decoded<Message> parse(InputStream stream) {
     CallAccount account = CallAccount.current();
+    if (stream instanceof KnownLength) {
+      return orFailure(() -> decode(read(stream, account), account));
+    }
+    return orFailure(() -> deferred(readAll(stream, account), account));
+  }
+
+  private Decoded<Message> deferred(ByteString compressed, CallAccount account) {
+    return new Decoded.Compressed<>(
+        () ->
+            orFailure(
+                () -> {
+                  try (InputStream inflating = new GZIPInputStream(compressed.newInput())) {
+                    return decode(readAll(inflating, account), account);
+                  } finally {
+                    account.charge(-compressed.size());
+                  }
+                }));
+  }
+
+  private Decoded<Message> decode(ByteString bytes, CallAccount account)
+      throws IOException, StatusException {
+    long objectBytes = DecodedSize.of(bytes, type, MAX_MESSAGE_LEVELS);
+    if (!account.connection().couldAdmit(bytes.size() + objectBytes)) {
+      throw GrpcErrors.REQUEST_TOO_LARGE.asException();
+    }
+    charge(account, objectBytes);
+    return new Decoded.Message<>(parse(bytes), bytes.size() + objectBytes);
+  }
+
+  private interface Step {
+    Decoded<Message> run() throws IOException, StatusException;
+  }
+
+  private static Decoded<Message> orFailure(Step step) {
     try {
-      ByteString bytes =
-          stream instanceof KnownLength ? read(stream, account) : inflate(stream, account);
-      long objectBytes = DecodedSize.of(bytes, type, MAX_MESSAGE_LEVELS);
-      if (!account.connection().couldAdmit(bytes.size() + objectBytes)) {
-        throw GrpcErrors.REQUEST_TOO_LARGE.asException();
-      }
-      charge(account, objectBytes);
-      return new Decoded.Message<>(parse(bytes), bytes.size() + objectBytes);
+      return step.run();
     } catch (StatusException e) {
       return new Decoded.Unreadable<>(e.getStatus());
     } catch (InvalidProtocolBufferException e) {
@@ -79,8 +108,8 @@ final class RequestMarshaller implements MethodDescriptor.Marshaller<Decoded<Mes
     return UnsafeByteOperations.unsafeWrap(bytes, 0, stream.readNBytes(bytes, 0, length));
   }
 
-  /// Reads a compressed message. Its length is unknown, so the buffer is charged as it grows.
-  private ByteString inflate(InputStream stream, CallAccount account)
+  /// Reads a stream of unknown length. The buffer is charged as it grows.
+  private ByteString readAll(InputStream stream, CallAccount account)
       throws IOException, StatusException {
     byte[] bytes = {};
     int length = 0;
@@ -133,6 +162,7 @@ final class RequestMarshaller implements MethodDescriptor.Marshaller<Decoded<Mes
     return switch (request) {
       case Decoded.Message<Message>(var message, _) ->
           new ByteArrayInputStream(message.toByteArray());
+      case Decoded.Compressed<Message>(var inflate) -> stream(inflate.get());
       case Decoded.Unreadable<Message>(var status) -> throw status.asRuntimeException();
     };
   }
@@ -142,6 +172,11 @@ final class RequestMarshaller implements MethodDescriptor.Marshaller<Decoded<Mes
   sealed interface Decoded<T> {
     /// @param chargedBytes what the call has been charged for the message
     record Message<T>(T message, long chargedBytes) implements Decoded<T> {}
+
+    /// The message is still compressed.
+    ///
+    /// @param inflate inflates and decodes it, which is too slow for an event loop
+    record Compressed<T>(Supplier<Decoded<T>> inflate) implements Decoded<T> {}
 
     /// The message could not be decoded. `status` tells the client why.
     record Unreadable<T>(Status status) implements Decoded<T> {}

@@ -1,7 +1,10 @@
 package io.kvorum.server.grpc.call;
 
+import com.google.protobuf.ByteString;
+import io.kvorum.mvcc.KeyRange;
 import io.kvorum.proto.command.LogCommand;
 import io.kvorum.proto.etcd.Compare;
+import io.kvorum.proto.etcd.DeleteRangeRequest;
 import io.kvorum.proto.etcd.RequestOp;
 import io.kvorum.proto.etcd.TxnRequest;
 import io.kvorum.server.admission.CallAccount;
@@ -13,10 +16,12 @@ import io.kvorum.server.propose.ProposalFailure;
 import io.kvorum.server.propose.Proposals;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 
 /// Decides whose command enters the log next (decision 39).
 ///
@@ -30,21 +35,31 @@ public final class WriteAdmission implements Writes.Commands {
   private static final long COMMAND_COST = 8 << 10;
   private static final long OPERATION_COST = 2 << 10;
 
-  /// A compare over a range may scan the whole store.
-  private static final long RANGE_COMPARE_COST = 256 << 10;
-
   private static final long MAX_SMALL_COST = 128 << 10;
 
   /// About 500 commands: enough to fill every sync of the log, and a few milliseconds to apply.
   private static final long CAPACITY = 4 << 20;
 
+  /// A transaction that compares long ranges may scan the whole store, so only one is in flight.
+  private static final long LONG_COMPARE_COST = CAPACITY;
+
+  /// A long delete is slow only once. After that, it skips tombstones.
+  private static final long LONG_DELETE_COST = CAPACITY / 16;
+
   private final Writes.Commands log;
+  private final Predicate<List<KeyRange>> areShort;
   private final FairLimiter liveness;
   private final FairLimiter small;
   private final FairLimiter bulk;
 
-  public WriteAdmission(Writes.Commands log, Duration requestTimeout, LongSupplier nanoClock) {
+  /// @param areShort whether ranges hold only a few keys
+  public WriteAdmission(
+      Writes.Commands log,
+      Predicate<List<KeyRange>> areShort,
+      Duration requestTimeout,
+      LongSupplier nanoClock) {
     this.log = log;
+    this.areShort = areShort;
     this.liveness = new FairLimiter(CAPACITY, requestTimeout, nanoClock);
     this.small = new FairLimiter(CAPACITY, requestTimeout, nanoClock);
     this.bulk = new FairLimiter(CAPACITY, requestTimeout, nanoClock);
@@ -57,7 +72,7 @@ public final class WriteAdmission implements Writes.Commands {
       log.submit(requester, command, loop, callback);
       return;
     }
-    long cost = COMMAND_COST + command.build().getSerializedSize() + workOf(command.getTxn());
+    long cost = COMMAND_COST + command.build().getSerializedSize() + workOf(command);
     FairLimiter queue = cost > MAX_SMALL_COST ? bulk : isForLiveness(command) ? liveness : small;
     queue.submit(
         CallAccount.current(), cost, new Write(queue, cost, requester, command, loop, callback));
@@ -68,23 +83,49 @@ public final class WriteAdmission implements Writes.Commands {
         || CommandTraits.of(command.getCommandCase()).priority() == CommandTraits.Priority.RESERVED;
   }
 
-  private static long workOf(TxnRequest outermost) {
-    long cost = 0;
+  private long workOf(LogCommand.Builder command) {
+    if (command.hasTxn()) {
+      return workOf(command.getTxn());
+    }
+    DeleteRangeRequest delete = command.getDeleteRange();
+    return delete.getRangeEnd().isEmpty()
+        ? 0
+        : costIfLong(List.of(KeyRange.of(delete.getKey(), delete.getRangeEnd())), LONG_DELETE_COST);
+  }
+
+  private long workOf(TxnRequest outermost) {
+    long operations = 0;
+    List<KeyRange> compared = new ArrayList<>();
+    List<KeyRange> deleted = new ArrayList<>();
     Deque<TxnRequest> nested = new ArrayDeque<>(0);
     for (TxnRequest txn = outermost; txn != null; txn = nested.poll()) {
+      operations += txn.getCompareCount() + txn.getSuccessCount() + txn.getFailureCount();
       for (Compare compare : txn.getCompareList()) {
-        cost += compare.getRangeEnd().isEmpty() ? OPERATION_COST : RANGE_COMPARE_COST;
+        addIfRange(compared, compare.getKey(), compare.getRangeEnd());
       }
       for (List<RequestOp> branch : List.of(txn.getSuccessList(), txn.getFailureList())) {
         for (RequestOp operation : branch) {
-          cost += OPERATION_COST;
+          DeleteRangeRequest delete = operation.getRequestDeleteRange();
+          addIfRange(deleted, delete.getKey(), delete.getRangeEnd());
           if (operation.hasRequestTxn()) {
             nested.add(operation.getRequestTxn());
           }
         }
       }
     }
-    return cost;
+    return operations * OPERATION_COST
+        + costIfLong(compared, LONG_COMPARE_COST)
+        + costIfLong(deleted, deleted.size() * LONG_DELETE_COST);
+  }
+
+  private static void addIfRange(List<KeyRange> ranges, ByteString key, ByteString rangeEnd) {
+    if (!rangeEnd.isEmpty()) {
+      ranges.add(KeyRange.of(key, rangeEnd));
+    }
+  }
+
+  private long costIfLong(List<KeyRange> ranges, long cost) {
+    return ranges.isEmpty() || areShort.test(ranges) ? 0 : cost;
   }
 
   private final class Write implements FairLimiter.Operation, Proposals.Callback {

@@ -1,6 +1,7 @@
 package io.kvorum.server.grpc.call;
 
 import com.google.protobuf.MessageLite;
+import io.grpc.Context;
 import io.kvorum.proto.command.LogCommand;
 import io.kvorum.proto.etcd.AlarmRequest;
 import io.kvorum.proto.etcd.AlarmRequest.AlarmAction;
@@ -90,21 +91,22 @@ public final class Writes {
         (applied, header) -> reply.send(response.apply(applied.response(), header)));
   }
 
-  /// Proposes a command. When it has been applied, `answer` must answer the call. If the command is
-  /// rejected or fails, the call ends with the error.
+  /// Proposes a command. When it has been applied, `answer` must answer the call, and runs in its
+  /// context. If the command is rejected or fails, the call ends with the error.
   public void proposeThen(
       LogCommand.Builder command,
       long costBytes,
       Reply<?> reply,
       BiConsumer<ApplyResult.Applied, ResponseHeader> answer) {
     quota.proposed(costBytes);
+    Context call = Context.current();
     submit(
         command,
         outcome -> {
           quota.answered(costBytes);
           switch (outcome) {
             case Outcome.Known(ApplyResult.Applied applied) ->
-                answer.accept(applied, headers.at(applied.revision()));
+                call.run(() -> answer.accept(applied, headers.at(applied.revision())));
             case Outcome.Known(ApplyResult.Rejected(var rejection)) ->
                 reply.fail(GrpcErrors.statusOf(rejection));
             case Outcome.Unanswered(var failure) -> reply.fail(GrpcErrors.statusOf(failure));

@@ -90,8 +90,11 @@ public final class LargeReads {
       this.sizing = sizing;
     }
 
+    /// A call that has ended no longer pays for its request, so that must not be queued.
     void start() {
-      execute(threads.small(), Optional.of(SMALL));
+      if (!reply.isCancelled()) {
+        execute(threads.small(), Optional.of(SMALL));
+      }
     }
 
     private void execute(Executor pool, Optional<ReadLimit> limit) {

@@ -77,9 +77,9 @@ class ReadBudgetTest {
 
   @Test
   void responseBeingRead_anotherWaits_isNotPreempted() {
-    reserve("slow", 100);
+    reserve("slow", 50);
     alice.connection().chargeBuffer(10 << 20);
-    reserve(bob, "other", 1);
+    reserve(bob, "other", 51);
 
     for (int second = 0; second < 8; second++) {
       alice.connection().chargeBuffer(-(1 << 20));
@@ -88,6 +88,29 @@ class ReadBudgetTest {
     }
 
     assertThat(told).containsExactly("slow granted");
+  }
+
+  @Test
+  void headOfTheQueueIsStuckBehindASlowReader_anotherResponseFits_overtakesIt() {
+    reserve("slow", 50);
+    reserve("stuck", 80);
+    reserve(bob, "other", 30);
+
+    clock.advance(Duration.ofSeconds(1));
+    budget.tick();
+
+    assertThat(told).containsExactly("slow granted", "other granted");
+  }
+
+  @Test
+  void oneResponseHoldsMostOfTheBudget_anotherClientWaitsForFourSeconds_isPreempted() {
+    reserve("huge", 95);
+    reserve(bob, "other", 30);
+
+    clock.advance(Duration.ofSeconds(4));
+    budget.tick();
+
+    assertThat(told).containsExactly("huge granted", "huge overdue");
   }
 
   @Test

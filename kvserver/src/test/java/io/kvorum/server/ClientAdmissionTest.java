@@ -1,0 +1,112 @@
+package io.kvorum.server;
+
+import static com.google.protobuf.ByteString.copyFromUtf8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
+
+import com.google.protobuf.ByteString;
+import io.grpc.Status;
+import io.kvorum.proto.etcd.AuthEnableRequest;
+import io.kvorum.proto.etcd.AuthGrpc;
+import io.kvorum.proto.etcd.AuthUserAddRequest;
+import io.kvorum.proto.etcd.AuthUserGrantRoleRequest;
+import io.kvorum.proto.etcd.KVGrpc;
+import io.kvorum.proto.etcd.LeaseGrpc;
+import io.kvorum.proto.etcd.LeaseKeepAliveRequest;
+import io.kvorum.proto.etcd.PutRequest;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Admission control of a whole member, as its clients see it.
+@Timeout(120)
+class ClientAdmissionTest {
+  private static final PutRequest LARGE_PUT =
+      PutRequest.newBuilder()
+          .setKey(copyFromUtf8("large"))
+          .setValue(ByteString.copyFrom(new byte[1 << 20]))
+          .build();
+
+  @TempDir private Path directory;
+  private ServedMember served;
+
+  @BeforeEach
+  void start() throws Exception {
+    served = new ServedMember(directory, "--bcrypt-cost=4");
+  }
+
+  @AfterEach
+  void stop() {
+    served.close();
+  }
+
+  @Test
+  void streamOfCompressedMessages_inflatedOnAPool_keepsItsOrderAndItsEnd() throws Exception {
+    var stream =
+        LeaseGrpc.newBlockingV2Stub(served.channel()).withCompression("gzip").leaseKeepAlive();
+    List<Long> ids = LongStream.rangeClosed(1, 600).boxed().toList();
+
+    for (long id : ids) {
+      var _ = stream.write(LeaseKeepAliveRequest.newBuilder().setID(id).build());
+    }
+    stream.halfClose();
+
+    List<Long> responses = new ArrayList<>();
+    while (stream.hasNext()) {
+      responses.add(stream.read().getID());
+    }
+    assertThat(responses).isEqualTo(ids);
+  }
+
+  @Test
+  void manyKindsOfRequests_allEnded_leaveNothingCharged() throws Exception {
+    var kv = KVGrpc.newBlockingStub(served.channel());
+    var _ = kv.put(LARGE_PUT);
+    double idleBytes = metric("kvorum_client_memory_bytes");
+
+    for (int i = 0; i < 100; i++) {
+      var _ =
+          (i % 2 == 0 ? kv : kv.withCompression("gzip"))
+              .put(LARGE_PUT.toBuilder().setPrevKv(true).build());
+      var _ = served.get("/health");
+    }
+
+    while (metric("kvorum_client_memory_bytes") > idleBytes + 50_000) {
+      Thread.onSpinWait();
+    }
+    assertThat(metric("kvorum_client_evictions_total")).isZero();
+  }
+
+  @Test
+  void authEnabled_putWithoutCredentials_neverEntersTheLog() throws Exception {
+    var auth = AuthGrpc.newBlockingStub(served.channel());
+    var _ = auth.userAdd(AuthUserAddRequest.newBuilder().setName("root").setPassword("x").build());
+    var _ =
+        auth.userGrantRole(
+            AuthUserGrantRoleRequest.newBuilder().setUser("root").setRole("root").build());
+    var _ = auth.authEnable(AuthEnableRequest.getDefaultInstance());
+
+    Throwable denial =
+        catchThrowable(() -> KVGrpc.newBlockingStub(served.channel()).put(LARGE_PUT));
+
+    assertThat(Status.fromThrowable(denial).getDescription())
+        .isEqualTo("etcdserver: user name is empty");
+    assertThat(metric("etcd_disk_wal_write_bytes_total")).isLessThan(1 << 20);
+  }
+
+  private double metric(String name) throws Exception {
+    return served
+        .get("/metrics")
+        .lines()
+        .filter(line -> line.startsWith(name + " "))
+        .mapToDouble(line -> Double.parseDouble(line.substring(name.length() + 1)))
+        .findFirst()
+        .orElseThrow();
+  }
+}
