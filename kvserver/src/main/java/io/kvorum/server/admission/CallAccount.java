@@ -66,8 +66,11 @@ public final class CallAccount {
   /// Charges memory that cannot be refused, or refunds it if `bytes` is negative. This may evict a
   /// connection, including this one.
   public void charge(long bytes) {
+    if (bytes == 0) {
+      return;
+    }
     synchronized (this) {
-      if (references == 0 || bytes == 0) {
+      if (references == 0) {
         return;
       }
       chargedBytes += bytes;

@@ -189,6 +189,10 @@ public final class Applier implements AutoCloseable {
     if (pausedNanos < sliceEndNanos) {
       return;
     }
+    if (!isAnyoneWaiting(pausedNanos)) {
+      sliceEndNanos = pausedNanos + SLICE_NANOS;
+      return;
+    }
     ahead.advanceTo(appliedIndex().get());
     ahead.look(taken);
     ahead.look(inbox.entriesAfter(ahead.index()));
@@ -201,6 +205,14 @@ public final class Applier implements AutoCloseable {
     // Applying gets at least half of the time, so a flood of tasks cannot starve it in turn.
     long resumedNanos = leaseClock();
     sliceEndNanos = resumedNanos + Math.max(SLICE_NANOS, resumedNanos - pausedNanos);
+  }
+
+  private boolean isAnyoneWaiting(long nowNanos) {
+    return nowNanos >= nextTickNanos
+        || !tasks.isEmpty()
+        || leases.hasPostponedRequests()
+        || inbox.hasTasks()
+        || appliedIndex().hasWaitingReads();
   }
 
   private Foresight foresight(List<Entry> taken) {

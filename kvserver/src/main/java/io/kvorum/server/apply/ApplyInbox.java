@@ -171,6 +171,15 @@ final class ApplyInbox implements Executor {
     }
   }
 
+  boolean hasTasks() {
+    lock.lock();
+    try {
+      return !tasks.isEmpty();
+    } finally {
+      lock.unlock();
+    }
+  }
+
   /// Takes only the tasks, without waiting. Entries and a snapshot stay in the queue. Only the
   /// thread `apply` calls this method.
   List<Task> takeTasks() {

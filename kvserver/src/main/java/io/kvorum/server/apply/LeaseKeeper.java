@@ -144,6 +144,10 @@ final class LeaseKeeper {
     }
   }
 
+  boolean hasPostponedRequests() {
+    return !waitingForEntries.isEmpty();
+  }
+
   private void serve(LeaderRequest request, long nowNanos) {
     owner.check();
     if (ahead.isEmpty() || isCertain(request, ahead.get())) {

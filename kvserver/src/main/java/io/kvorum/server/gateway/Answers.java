@@ -44,6 +44,7 @@ final class Answers implements CallStream {
   private final AtomicLong waitingBytes = new AtomicLong();
   private final Queue<Part> parts = new ArrayDeque<>();
   private Optional<End> end = Optional.empty();
+  private Runnable stopTicking = () -> {};
   private boolean hasBegun;
   private boolean isOver;
 
@@ -137,6 +138,7 @@ final class Answers implements CallStream {
   /// Drops what waits, because the call has ended.
   void drop() {
     isOver = true;
+    stopTicking.run();
     while (!parts.isEmpty()) {
       Part part = parts.remove();
       release(part);
@@ -155,6 +157,14 @@ final class Answers implements CallStream {
   @Override
   public CallAccount account() {
     return exchange.account();
+  }
+
+  @Override
+  public void onTick(Runnable action) {
+    long millis = TICK.toMillis();
+    Future<?> ticks =
+        exchange.loop().scheduleWithFixedDelay(action, millis, millis, TimeUnit.MILLISECONDS);
+    stopTicking = () -> ticks.cancel(false);
   }
 
   @Override
@@ -178,6 +188,7 @@ final class Answers implements CallStream {
     }
     if (!isOver && parts.isEmpty() && end.isPresent()) {
       isOver = true;
+      stopTicking.run();
       finish(end.get().status());
       end.get().sent().run();
     }

@@ -31,6 +31,12 @@ public final class AppliedIndex {
     return index;
   }
 
+  public boolean hasWaitingReads() {
+    synchronized (lock) {
+      return !queue.isEmpty();
+    }
+  }
+
   /// Publishes that readers see the effects of all entries up to `applied`. Adds the callbacks of
   /// the reads that waited for this to `tasks`.
   public void advanceTo(long applied, LoopTasks tasks) {

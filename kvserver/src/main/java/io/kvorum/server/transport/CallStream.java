@@ -14,8 +14,12 @@ import java.util.function.Consumer;
 /// large message it therefore gets only the length and the first bytes. The rest is written here,
 /// as fast as the client reads it, and nothing else may be sent on the call in the meantime.
 public interface CallStream {
-  /// How long a client may take to send a request message.
-  Duration REQUEST_DEADLINE = Duration.ofSeconds(30);
+  /// The interval at which the deadlines of calls are checked. One timer per connection does that,
+  /// because a timer per call would cost 2% of a put.
+  Duration TICK = Duration.ofSeconds(10);
+
+  /// A client that stalls a call for this many ticks, or 30 to 40 s, loses it.
+  int DEADLINE_TICKS = 4;
 
   /// The stream of the call that is being opened. A transport sets it in the context in which it
   /// opens a call.
@@ -25,7 +29,7 @@ public interface CallStream {
   enum Rejection {
     /// The client is over its share of the member's memory.
     OVER_BUDGET,
-    /// A message was not completed within [#REQUEST_DEADLINE].
+    /// A message was not completed within [#DEADLINE_TICKS].
     TIMED_OUT
   }
 
@@ -40,6 +44,9 @@ public interface CallStream {
   /// Sets the listener that fails the call when its input is rejected. It runs on the event loop,
   /// at once if that has already happened.
   default void onRejected(Consumer<Rejection> listener) {}
+
+  /// Sets the action that runs on the event loop every [#TICK], until the stream is closed.
+  void onTick(Runnable action);
 
   /// Writes the next bytes of the message. Runs `taken` once the network has them, or `gone` if the
   /// call ends before. Safe for any thread.

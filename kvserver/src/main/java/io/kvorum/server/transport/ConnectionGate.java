@@ -67,7 +67,7 @@ final class ConnectionGate {
     Runnable cut = () -> Farewell.cut(channel);
     ConnectionAccount account = budget.open(address, () -> loop.execute(cut));
     channel.attr(ACCOUNT).set(account);
-    channel.config().setAllocator(new ChargingAllocator(account));
+    channel.config().setAllocator(new ChargingAllocator(channel, account));
     channel.pipeline().addFirst(new Farewell());
     schedulers
         .computeIfAbsent(loop, _ -> new ReadScheduler(loop, System::nanoTime))

@@ -32,6 +32,10 @@ import io.netty.handler.codec.http2.Http2Settings;
 import io.netty.handler.codec.http2.Http2Stream;
 import io.netty.handler.codec.http2.HttpConversionUtil;
 import io.netty.util.AsciiString;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /// Separates plain HTTP requests from gRPC calls on an HTTP/2 connection. It gets each frame from
@@ -46,6 +50,7 @@ final class GrpcOrHttpFrames extends Http2FrameListenerDecorator {
   private final Http2Connection.PropertyKey streamKey; // a GrpcStream or an HttpStream
   private final HttpExchange.Service http;
   private final ConnectionGate gate;
+  private @Nullable Future<?> ticks; // null until the first call
 
   GrpcOrHttpFrames(
       GrpcHttp2ConnectionHandler grpc, HttpExchange.Service http, ConnectionGate gate) {
@@ -112,12 +117,41 @@ final class GrpcOrHttpFrames extends Http2FrameListenerDecorator {
         if (type != null && isGrpc(type)) {
           GrpcStream call = new GrpcStream(context, encoder, stream, account.openCall());
           stream.setProperty(streamKey, call);
+          startTicking(context);
           startCall(context, call, streamId, headers, endOfStream);
         } else {
           startExchange(context, stream, headers, endOfStream);
         }
       }
     }
+  }
+
+  private void startTicking(ChannelHandlerContext context) {
+    if (ticks == null) {
+      long millis = CallStream.TICK.toMillis();
+      Future<?> started =
+          context
+              .executor()
+              .scheduleWithFixedDelay(this::tick, millis, millis, TimeUnit.MILLISECONDS);
+      ChannelFuture _ = context.channel().closeFuture().addListener(_ -> started.cancel(false));
+      ticks = started;
+    }
+  }
+
+  private void tick() {
+    List<GrpcStream> calls = new ArrayList<>();
+    try {
+      connection.forEachActiveStream(
+          stream -> {
+            if (stream.getProperty(streamKey) instanceof GrpcStream call) {
+              calls.add(call);
+            }
+            return true;
+          });
+    } catch (Http2Exception e) {
+      throw new IllegalStateException("the visitor throws nothing", e);
+    }
+    calls.forEach(GrpcStream::tick); // not while iterating, because a tick may close its stream
   }
 
   private void startCall(

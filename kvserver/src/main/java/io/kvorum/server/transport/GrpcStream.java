@@ -36,7 +36,7 @@ final class GrpcStream implements CallStream {
   private final Input input = new Input();
   private Consumer<Rejection> rejectionListener = _ -> {};
   private @Nullable Rejection rejection; // null unless the input was rejected
-  private @Nullable Future<?> deadline; // null between messages
+  private Runnable tickAction = () -> {};
 
   /// The position within the current message, and what has been charged for it.
   private static final class Input {
@@ -44,6 +44,7 @@ final class GrpcStream implements CallStream {
     long length;
     long missingBytes;
     long frames;
+    int ticks;
     long queuedFrames; // of complete messages that the handler has not requested yet
     long chargedBytes;
   }
@@ -82,13 +83,13 @@ final class GrpcStream implements CallStream {
     }
     boolean beginsMessage = advance(data);
     // Frames that still wait for the handler have at least one unconsumed byte each.
-    int unconsumedBytes = encoder.connection().local().flowController().unconsumedBytes(stream);
-    input.queuedFrames = Math.min(input.queuedFrames, unconsumedBytes - data.readableBytes());
+    input.queuedFrames = Math.min(input.queuedFrames, unconsumedBytes() - data.readableBytes());
     long reservedBytes =
         input.missingBytes > 0 && input.length <= maxMessageBytes
             ? input.length + input.missingBytes // its decoded form, and the buffers still to come
             : 0;
-    long bytes = reservedBytes + (input.frames + input.queuedFrames) * FRAME_OVERHEAD_BYTES;
+    long extraFrames = Math.max(0, input.frames + input.queuedFrames - 1);
+    long bytes = reservedBytes + extraFrames * FRAME_OVERHEAD_BYTES;
     long change = bytes - input.chargedBytes;
     if (!beginsMessage || reservedBytes <= SMALL_BYTES) {
       account.charge(change);
@@ -97,9 +98,6 @@ final class GrpcStream implements CallStream {
       return false;
     }
     input.chargedBytes = bytes;
-    if (input.prefixBytes > 0 && deadline == null) {
-      deadline = after(CallStream.REQUEST_DEADLINE, () -> reject(Rejection.TIMED_OUT));
-    }
     return true;
   }
 
@@ -131,30 +129,33 @@ final class GrpcStream implements CallStream {
     input.prefixBytes = 0;
     input.queuedFrames += input.frames;
     input.frames = 0;
-    cancelDeadline();
+    input.ticks = 0;
+  }
+
+  @Override
+  public void onTick(Runnable action) {
+    tickAction = action;
+  }
+
+  /// Enforces the deadlines. While the handler is not reading, flow control may be what holds back
+  /// the rest of a message, so that time does not count.
+  void tick() {
+    if (input.prefixBytes > 0 && unconsumedBytes() == 0 && ++input.ticks == DEADLINE_TICKS) {
+      reject(Rejection.TIMED_OUT);
+    }
+    tickAction.run();
+  }
+
+  private int unconsumedBytes() {
+    return encoder.connection().local().flowController().unconsumedBytes(stream);
   }
 
   private void reject(Rejection reason) {
-    deadline = null;
-    // While the handler is not reading, flow control may hold back the rest of the message.
-    if (reason == Rejection.TIMED_OUT
-        && encoder.connection().local().flowController().unconsumedBytes(stream) > 0) {
-      deadline = after(CallStream.REQUEST_DEADLINE, () -> reject(reason));
-      return;
-    }
     rejection = reason;
     rejectionListener.accept(reason);
   }
 
-  private void cancelDeadline() {
-    if (deadline != null) {
-      deadline.cancel(false);
-      deadline = null;
-    }
-  }
-
   void closed() {
-    cancelDeadline();
     account.end();
   }
 

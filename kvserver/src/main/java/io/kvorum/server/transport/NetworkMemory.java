@@ -16,6 +16,10 @@ public final class NetworkMemory {
   /// takes a tenth of a second of the first request.
   private static final String EVENTS = "io.netty.jfr.enabled";
 
+  /// The property for leak detection, which records a stack trace for one buffer in 128. Tests that
+  /// run members in their own JVM keep it.
+  private static final String LEAK_DETECTION = "io.netty.leakDetection.level";
+
   private NetworkMemory() {}
 
   /// Sets the limit for the whole process, and returns the one in effect. It works only before
@@ -25,6 +29,7 @@ public final class NetworkMemory {
     setUnlessGiven(BOUND, Long.toString(bytes));
     setUnlessGiven(THRIFT, "false");
     setUnlessGiven(EVENTS, "false");
+    setUnlessGiven(LEAK_DETECTION, "disabled");
     return PlatformDependent.maxDirectMemory();
   }
 

@@ -48,9 +48,9 @@ public record PortLimits(
   /// The number of files that the member needs for itself: log, database, peers.
   private static final long RESERVED_FILES = 150;
 
-  /// The heap that an open call takes in Netty, gRPC and its handler, apart from its headers and
-  /// messages.
-  private static final int CALL_HEAP_BYTES = 2_560;
+  /// The heap that an open call takes in Netty, gRPC and its handler, with one small message but
+  /// without its headers.
+  private static final int CALL_HEAP_BYTES = 3_072;
 
   private static final int HEADER_OVERHEAD_BYTES = 96;
 

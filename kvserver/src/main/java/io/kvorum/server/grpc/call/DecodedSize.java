@@ -23,13 +23,33 @@ final class DecodedSize {
 
   private record Parent(Descriptor type, int limit) {}
 
-  private DecodedSize() {}
+  private final Descriptor root;
+  private final int maxDepth;
 
-  /// Returns the estimate, without the bytes of `encoded` itself. For a message that is nested more
-  /// than `maxDepth` levels deep, it covers only what the parser reads before it gives up.
+  /// Whether the type has only single numbers and byte strings, like most requests.
+  private final boolean isFlat;
+
+  /// @param maxDepth the nesting at which the parser gives up
+  DecodedSize(Descriptor root, int maxDepth) {
+    this.root = root;
+    this.maxDepth = maxDepth;
+    this.isFlat =
+        root.getFields().stream()
+            .noneMatch(
+                field ->
+                    field.isRepeated()
+                        || field.getType() == FieldDescriptor.Type.MESSAGE
+                        || field.getType() == FieldDescriptor.Type.STRING);
+  }
+
+  /// Returns the estimate, without the bytes of `encoded` itself.
   ///
-  /// @throws IOException if the message is malformed
-  static long of(ByteString encoded, Descriptor root, int maxDepth) throws IOException {
+  /// @throws IOException if the message is found to be malformed
+  long of(ByteString encoded) throws IOException {
+    return isFlat ? MESSAGE_BYTES + 2 * VALUE_BYTES : scan(encoded);
+  }
+
+  private long scan(ByteString encoded) throws IOException {
     CodedInputStream input = encoded.newCodedInput();
     input.setRecursionLimit(maxDepth);
     Deque<Parent> parents = new ArrayDeque<>(0);

@@ -165,7 +165,7 @@ final class RequestDecoding {
     void guard(CallStream stream) {
       Context context = Context.current();
       if (hasOneRequest()) {
-        Runnable timedOut = context.wrap(() -> refuse(GrpcErrors.REQUEST_INCOMPLETE));
+        Runnable timedOut = () -> context.run(() -> refuse(GrpcErrors.REQUEST_INCOMPLETE));
         deadline = Optional.of(new UnaryDeadline(stream, call::isClosed, timedOut));
       }
       stream.onRejected(reason -> context.run(() -> refuse(statusOf(reason))));
@@ -233,13 +233,13 @@ final class RequestDecoding {
 
     @Override
     public void onCancel() {
-      deadline.ifPresent(UnaryDeadline::cancel);
+
       cancel();
     }
 
     @Override
     public void onComplete() {
-      deadline.ifPresent(UnaryDeadline::cancel);
+
       if (call.isRevoked()) {
         cancel();
       } else {

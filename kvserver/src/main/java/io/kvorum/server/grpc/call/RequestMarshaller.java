@@ -2,7 +2,6 @@ package io.kvorum.server.grpc.call;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
-import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.DiscardUnknownFieldsParser;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
@@ -38,12 +37,14 @@ final class RequestMarshaller implements MethodDescriptor.Marshaller<Decoded<Mes
   /// its share would lose its keep-alives and watches along with the requests that caused it.
   private static final int SMALL_BYTES = 1 << 10;
 
-  private final Descriptor type;
+  private static final int ALLOWANCE_BYTES = 384;
+
+  private final DecodedSize size;
   private final Parser<? extends Message> parser;
   private final int maxBytes;
 
   RequestMarshaller(Message prototype, int maxBytes) {
-    this.type = prototype.getDescriptorForType();
+    this.size = new DecodedSize(prototype.getDescriptorForType(), MAX_MESSAGE_LEVELS);
     this.parser = DiscardUnknownFieldsParser.wrap(prototype.getParserForType());
     this.maxBytes = maxBytes;
   }
@@ -52,7 +53,7 @@ final class RequestMarshaller implements MethodDescriptor.Marshaller<Decoded<Mes
   public Decoded<Message> parse(InputStream stream) {
     CallAccount account = CallAccount.current();
     if (stream instanceof KnownLength) {
-      return orFailure(() -> decode(read(stream, account), account));
+      return orFailure(() -> read(stream, account));
     }
     return orFailure(() -> deferred(readAll(stream, account), account));
   }
@@ -63,21 +64,28 @@ final class RequestMarshaller implements MethodDescriptor.Marshaller<Decoded<Mes
             orFailure(
                 () -> {
                   try (InputStream inflating = new GZIPInputStream(compressed.newInput())) {
-                    return decode(readAll(inflating, account), account);
+                    ByteString bytes = readAll(inflating, account);
+                    return decode(bytes, bytes.size(), account);
                   } finally {
                     account.charge(-compressed.size());
                   }
                 }));
   }
 
-  private Decoded<Message> decode(ByteString bytes, CallAccount account)
+  /// @param chargedBytes what the call has been charged for `bytes`
+  private Decoded<Message> decode(ByteString bytes, long chargedBytes, CallAccount account)
       throws IOException, StatusException {
-    long objectBytes = DecodedSize.of(bytes, type, MAX_MESSAGE_LEVELS);
+    long objectBytes = size.of(bytes);
     if (!account.connection().couldAdmit(bytes.size() + objectBytes)) {
       throw GrpcErrors.REQUEST_TOO_LARGE.asException();
     }
-    charge(account, objectBytes);
-    return new Decoded.Message<>(parse(bytes), bytes.size() + objectBytes);
+    charge(account, beyondAllowance(objectBytes));
+    return new Decoded.Message<>(parse(bytes), chargedBytes + beyondAllowance(objectBytes));
+  }
+
+  /// The charge for a call already covers one small message.
+  private static long beyondAllowance(long bytes) {
+    return Math.max(0, bytes - ALLOWANCE_BYTES);
   }
 
   private interface Step {
@@ -97,15 +105,17 @@ final class RequestMarshaller implements MethodDescriptor.Marshaller<Decoded<Mes
     }
   }
 
-  private ByteString read(InputStream stream, CallAccount account)
+  private Decoded<Message> read(InputStream stream, CallAccount account)
       throws IOException, StatusException {
     int length = stream.available();
     if (length > maxBytes) {
       throw tooLarge(length).asException();
     }
-    charge(account, length);
+    charge(account, beyondAllowance(length));
     byte[] bytes = new byte[length];
-    return UnsafeByteOperations.unsafeWrap(bytes, 0, stream.readNBytes(bytes, 0, length));
+    int read = stream.readNBytes(bytes, 0, length);
+    return decode(
+        UnsafeByteOperations.unsafeWrap(bytes, 0, read), beyondAllowance(length), account);
   }
 
   /// Reads a stream of unknown length. The buffer is charged as it grows.

@@ -33,6 +33,6 @@ class DecodedSizeTest {
   }
 
   private static long estimate(Message request) throws IOException {
-    return DecodedSize.of(request.toByteString(), request.getDescriptorForType(), 100);
+    return new DecodedSize(request.getDescriptorForType(), 100).of(request.toByteString());
   }
 }

@@ -5,31 +5,31 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kvorum.server.admission.CallAccount;
 import io.kvorum.server.transport.CallStream;
 import java.time.Duration;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Queue;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.Test;
 
 class UnaryDeadlineTest {
   private final List<String> events = new ArrayList<>();
-  private final Queue<FutureTask<?>> timers = new ArrayDeque<>();
+  private Runnable tick = () -> {};
   private final CallAccount account = CallAccount.current();
   private boolean hasResponded;
   private final UnaryDeadline deadline =
       new UnaryDeadline(new FakeStream(), () -> hasResponded, () -> events.add("timed out"));
 
   @Test
-  void requestNeverCompleted_onePeriodPasses_timesOut() {
+  void requestNeverCompleted_fourTicksPass_timesOut() {
+    pass(3);
+    assertThat(events).isEmpty();
     pass(1);
 
     assertThat(events).containsExactly("timed out");
   }
 
   @Test
-  void serverStillWorking_manyPeriodsPass_isLeftAlone() {
+  void serverStillWorking_manyTicksPass_isLeftAlone() {
     deadline.requestArrived();
 
     pass(100);
@@ -38,11 +38,11 @@ class UnaryDeadlineTest {
   }
 
   @Test
-  void responseNotRead_twoPeriodsPass_isReset() {
+  void responseNotRead_fourTicksPass_isReset() {
     deadline.requestArrived();
     hasResponded = true;
 
-    pass(1);
+    pass(3);
     assertThat(events).isEmpty();
     pass(5);
 
@@ -50,7 +50,7 @@ class UnaryDeadlineTest {
   }
 
   @Test
-  void largeResponseBeingRead_manyPeriodsPass_isLeftToTheReadBudget() {
+  void largeResponseBeingRead_manyTicksPass_isLeftToTheReadBudget() {
     deadline.requestArrived();
     hasResponded = true;
     account.connection().prepay(200 << 20);
@@ -60,9 +60,9 @@ class UnaryDeadlineTest {
     assertThat(events).isEmpty();
   }
 
-  private void pass(int periods) {
-    for (int i = 0; i < periods && !timers.isEmpty(); i++) {
-      timers.remove().run();
+  private void pass(int ticks) {
+    for (int i = 0; i < ticks; i++) {
+      tick.run();
     }
   }
 
@@ -84,9 +84,12 @@ class UnaryDeadlineTest {
 
     @Override
     public Future<?> after(Duration delay, Runnable action) {
-      FutureTask<Boolean> timer = new FutureTask<>(action, true);
-      timers.add(timer);
-      return timer;
+      return new FutureTask<>(action, true);
+    }
+
+    @Override
+    public void onTick(Runnable action) {
+      tick = action;
     }
   }
 }
