@@ -7,22 +7,20 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Test;
 
 class PasswordsTest {
-  private static final BooleanSupplier WAITING = () -> false;
 
   private final Passwords passwords = new Passwords(Runnable::run, 4);
 
   @Test
   void password_hashed_matchesOnlyItself() throws Exception {
-    ByteString hash = passwords.hash("pässword", WAITING).get();
+    ByteString hash = passwords.hash("pässword", () -> false).get();
 
     assertThat(hash.toStringUtf8()).startsWith("$2a$04$");
-    assertThat(passwords.matches("pässword", hash, WAITING).get()).isTrue();
-    assertThat(passwords.matches("passwort", hash, WAITING).get()).isFalse();
-    assertThat(passwords.hash("pässword", WAITING).get()).as("another salt").isNotEqualTo(hash);
+    assertThat(passwords.matches("pässword", hash, () -> false).get()).isTrue();
+    assertThat(passwords.matches("passwort", hash, () -> false).get()).isFalse();
+    assertThat(passwords.hash("pässword", () -> false).get()).as("another salt").isNotEqualTo(hash);
   }
 
   /// Go's bcrypt, which etcd uses, makes this hash of the password `allmine`.
@@ -31,20 +29,21 @@ class PasswordsTest {
     ByteString hash =
         ByteString.copyFromUtf8("$2a$10$XajjQvNhvvRt5GSeFk1xFeyqRrsxkhBkUiQeg0dt.wU1qD4aFDcga");
 
-    assertThat(passwords.matches("allmine", hash, WAITING).get()).isTrue();
-    assertThat(passwords.matches("etcd", hash, WAITING).get()).isFalse();
+    assertThat(passwords.matches("allmine", hash, () -> false).get()).isTrue();
+    assertThat(passwords.matches("etcd", hash, () -> false).get()).isFalse();
   }
 
   @Test
   void emptyPassword_hashed_matches() throws Exception {
-    assertThat(passwords.matches("", passwords.hash("", WAITING).get(), WAITING).get()).isTrue();
+    assertThat(passwords.matches("", passwords.hash("", () -> false).get(), () -> false).get())
+        .isTrue();
   }
 
   /// Stands for users who do not exist or have no password.
   @Test
   void anyPassword_checkedAgainstNoHash_isWrong() throws Exception {
-    assertThat(passwords.matches("", ByteString.EMPTY, WAITING).get()).isFalse();
-    assertThat(passwords.matches("kvorum", ByteString.EMPTY, WAITING).get()).isFalse();
+    assertThat(passwords.matches("", ByteString.EMPTY, () -> false).get()).isFalse();
+    assertThat(passwords.matches("kvorum", ByteString.EMPTY, () -> false).get()).isFalse();
   }
 
   @Test

@@ -180,6 +180,8 @@ final class RequestMarshaller implements MethodDescriptor.Marshaller<Decoded<Mes
   /// The result of decoding a request message. A marshaller cannot end a call with a status of its
   /// own, so it passes the status on to the handler of the call.
   sealed interface Decoded<T> {
+    /// A decoded message.
+    ///
     /// @param chargedBytes what the call has been charged for the message
     record Message<T>(T message, long chargedBytes) implements Decoded<T> {}
 
