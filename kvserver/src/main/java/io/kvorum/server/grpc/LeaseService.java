@@ -129,7 +129,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
         headers,
         access,
         scans.keepAliveChecks(),
-        loops.current());
+        loops.currentForLiveness());
   }
 
   @Override

@@ -13,4 +13,9 @@ public interface EventLoops {
   /// Returns the event loop of the calling thread. It fails on every other thread, because an
   /// answer delivered to the wrong loop would race with its connection.
   Executor current();
+
+  /// Like [#current()], but its tasks do not wait behind those of other requests.
+  default Executor currentForLiveness() {
+    return current();
+  }
 }

@@ -3,8 +3,8 @@ package io.kvorum.server.transport;
 import io.kvorum.invariant.Invariant;
 import io.kvorum.server.admission.FairExecutor;
 import io.kvorum.server.config.ListenUrl;
-import io.netty.channel.EventLoop;
 import io.netty.channel.EventLoopGroup;
+import io.netty.channel.IoEventLoop;
 import io.netty.channel.IoHandlerFactory;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.ServerChannel;
@@ -34,17 +34,24 @@ public final class NettyEventLoops implements EventLoops, AutoCloseable {
   private final EventLoopGroup group;
   private final ExecutorService handshakeThreads;
   private final FairExecutor handshakes;
-  private final List<EventLoop> loops = new ArrayList<>();
+  private final List<ClientEventLoop> loops = new ArrayList<>();
   private final Class<? extends ServerChannel> channelType;
 
   private NettyEventLoops(
       int count, IoHandlerFactory io, Class<? extends ServerChannel> channelType) {
-    this.group = new MultiThreadIoEventLoopGroup(count, new DefaultThreadFactory("client"), io);
+    this.group =
+        new MultiThreadIoEventLoopGroup(count, new DefaultThreadFactory("client"), io) {
+          @Override
+          protected IoEventLoop newChild(
+              Executor thread, IoHandlerFactory handlers, Object... more) {
+            return new ClientEventLoop(this, thread, handlers);
+          }
+        };
     this.handshakeThreads =
         Executors.newFixedThreadPool(count, new DefaultThreadFactory("handshake", true));
     this.handshakes = new FairExecutor(handshakeThreads, System::nanoTime);
     this.channelType = channelType;
-    group.forEach(loop -> loops.add((EventLoop) loop));
+    group.forEach(loop -> loops.add((ClientEventLoop) loop));
   }
 
   /// Returns the number of loops. Machines of up to two cores get one, because `raft`, `log` and
@@ -62,7 +69,16 @@ public final class NettyEventLoops implements EventLoops, AutoCloseable {
 
   @Override
   public Executor current() {
-    for (EventLoop loop : loops) {
+    return currentLoop();
+  }
+
+  @Override
+  public Executor currentForLiveness() {
+    return currentLoop().liveness;
+  }
+
+  private ClientEventLoop currentLoop() {
+    for (ClientEventLoop loop : loops) {
       if (loop.inEventLoop()) {
         return loop;
       }
