@@ -23,6 +23,7 @@ record NeighborCase(GreedyClient greedy, Optional<GreedyLoad> load) implements C
   private static final int PER_SECOND = 20;
   private static final int WARM_UP_PER_SECOND = 2_000;
   private static final int TARGET_MILLIS = 25;
+  private static final Duration PUT_WARM_UP = Duration.ofSeconds(20);
   private static final Duration RAMP_UP = Duration.ofSeconds(1);
 
   private static final Duration IDLE_WINDOW = Duration.ofMillis(250);
@@ -40,9 +41,14 @@ record NeighborCase(GreedyClient greedy, Optional<GreedyLoad> load) implements C
         Bar.atMostEtcdOr(Figure.LIST, TARGET_MILLIS), Bar.atMost(Figure.KEEP_ALIVE, TARGET_MILLIS));
   }
 
-  /// Warms up only the measured requests, because a single greedy request can take many seconds.
+  /// Warms up the measured requests, and the greedy puts. A single request of the other greedy
+  /// loads can take etcd many seconds.
   @Override
-  public List<Second> warm(MemberGroup group, Duration time) throws InterruptedException {
+  public List<Second> warm(MemberGroup group, Duration time)
+      throws IOException, InterruptedException {
+    if (load.equals(Optional.of(GreedyLoad.PUTS))) {
+      var _ = measure(group, PUT_WARM_UP);
+    }
     try (LoggedInUser user = new LoggedInUser(group.member(0));
         LatencyProbe probe = probe(group.member(0), user)) {
       var _ = probe.run(WARM_UP_PER_SECOND, time);
