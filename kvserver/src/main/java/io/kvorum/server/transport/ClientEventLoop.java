@@ -11,34 +11,38 @@ import org.jspecify.annotations.Nullable;
 /// An event loop that stays responsive while one client keeps its task queue full (decision 39).
 ///
 /// Netty runs tasks until none are left, and a backlog of writes produces new ones as fast as they
-/// run. This loop polls its sockets after every millisecond of tasks instead. It also has a second
-/// queue for keep-alives, which takes turns with the first.
+/// run. This loop polls its sockets after every millisecond of tasks instead. It also keeps
+/// keep-alives and the results of writes in queues of their own, which take turns with Netty's.
 final class ClientEventLoop extends SingleThreadIoEventLoop {
   private static final long TASK_QUANTUM_NANOS = 1_000_000;
+  private static final int QUEUES = 3;
 
-  private final Queue<Runnable> livenessTasks = new ConcurrentLinkedQueue<>();
-
-  /// Runs tasks on this loop without queuing them behind the others. Safe for any thread.
-  final Executor liveness = this::executeForLiveness;
+  final Lane liveness = new Lane();
+  final Lane writes = new Lane();
 
   private long quantumEndNanos;
-  private boolean isTurnOfLiveness;
+  private int turn;
 
   ClientEventLoop(IoEventLoopGroup group, Executor thread, IoHandlerFactory io) {
     super(group, thread, io);
   }
 
-  /// The ordinary task wakes the loop. It usually finds that `task` has run already.
-  private void executeForLiveness(Runnable task) {
-    livenessTasks.add(task);
-    execute(this::runLivenessTask);
+  /// A task queue of this loop. Safe for any thread.
+  final class Lane implements Executor {
+    private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
+
+    @Override
+    public void execute(Runnable task) {
+      tasks.add(task);
+      if (!inEventLoop()) {
+        wakeup(false);
+      }
+    }
   }
 
-  private void runLivenessTask() {
-    Runnable task = livenessTasks.poll();
-    if (task != null) {
-      task.run();
-    }
+  @Override
+  protected boolean hasTasks() {
+    return super.hasTasks() || !liveness.tasks.isEmpty() || !writes.tasks.isEmpty();
   }
 
   @Override
@@ -52,8 +56,16 @@ final class ClientEventLoop extends SingleThreadIoEventLoop {
     if (System.nanoTime() - quantumEndNanos > 0) {
       return null;
     }
-    isTurnOfLiveness = !isTurnOfLiveness;
-    Runnable urgent = isTurnOfLiveness ? livenessTasks.poll() : null;
-    return urgent != null ? urgent : super.pollTask();
+    Runnable next = null;
+    for (int tried = 0; tried < QUEUES && next == null; tried++) {
+      turn = (turn + 1) % QUEUES;
+      next =
+          switch (turn) {
+            case 0 -> liveness.tasks.poll();
+            case 1 -> writes.tasks.poll();
+            default -> super.pollTask();
+          };
+    }
+    return next;
   }
 }

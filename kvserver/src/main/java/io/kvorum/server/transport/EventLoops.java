@@ -14,6 +14,11 @@ public interface EventLoops {
   /// answer delivered to the wrong loop would race with its connection.
   Executor current();
 
+  /// Like [#current()], but other requests do not wait behind its tasks.
+  default Executor currentForWrites() {
+    return current();
+  }
+
   /// Like [#current()], but its tasks do not wait behind those of other requests.
   default Executor currentForLiveness() {
     return current();

@@ -77,6 +77,11 @@ public final class NettyEventLoops implements EventLoops, AutoCloseable {
     return currentLoop().liveness;
   }
 
+  @Override
+  public Executor currentForWrites() {
+    return currentLoop().writes;
+  }
+
   private ClientEventLoop currentLoop() {
     for (ClientEventLoop loop : loops) {
       if (loop.inEventLoop()) {

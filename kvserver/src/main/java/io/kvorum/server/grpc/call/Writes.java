@@ -135,7 +135,7 @@ public final class Writes {
     commands.submit(
         requester,
         command,
-        loops.current(),
+        loops.currentForWrites(),
         new Proposals.Callback() {
           @Override
           public void applied(ApplyResult result) {
