@@ -35,6 +35,7 @@ import io.kvorum.proto.etcd.LeaseGrantRequest;
 import io.kvorum.proto.etcd.LeaseGrpc;
 import io.kvorum.proto.etcd.LeaseGrpc.LeaseBlockingStub;
 import io.kvorum.proto.etcd.LeaseRevokeRequest;
+import io.kvorum.proto.etcd.PutRequest;
 import io.kvorum.proto.etcd.RangeRequest;
 import io.kvorum.proto.lock.LockGrpc;
 import io.kvorum.proto.lock.LockGrpc.LockBlockingStub;
@@ -177,6 +178,20 @@ class LockAndElectionTest {
   }
 
   /// Makes a call that ends when the context is cancelled.
+  @Test
+  void callCancelled_whileItsKeyIsBeingWritten_stillDeletesIt() throws Exception {
+    var _ = locks.lock(lock(1));
+
+    for (int i = 0; i < 50; i++) {
+      Context.CancellableContext call = begin(lock(2));
+      var _ = queue(); // the member has received the call
+      call.cancel(null);
+      var _ = kv.put(PutRequest.newBuilder().setKey(NAME).build()); // and has applied its write
+
+      awaitKeys(kv, "shared/1");
+    }
+  }
+
   private Context.CancellableContext begin(LockRequest request) {
     Context.CancellableContext call = Context.current().withCancellation();
     call.run(

@@ -114,8 +114,11 @@ public final class CallerStores {
       Context before = context.attach();
       account.retain(); // the inner call continues if the outer one is cancelled
       try {
-        return InnerCall.make(service, method, method.streamRequest(request))
-            .whenComplete((_, _) -> account.release());
+        CompletableFuture<A> response =
+            InnerCall.make(service, method, method.streamRequest(request));
+        // Not chained: if the caller cancelled a dependent future, its action would never run.
+        var _ = response.whenComplete((_, _) -> account.release());
+        return response;
       } finally {
         context.detach(before);
       }

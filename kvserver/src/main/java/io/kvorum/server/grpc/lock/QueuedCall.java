@@ -56,6 +56,7 @@ final class QueuedCall<A> implements QueuedKey.Follower {
   private final Answer<A> answer;
   private final Steps steps;
   private Optional<Entry> entry = Optional.empty(); // until the client has the lock
+  private boolean hasEntered;
   private boolean hasWaited;
   private boolean hasEnded;
 
@@ -84,6 +85,7 @@ final class QueuedCall<A> implements QueuedKey.Follower {
         entered -> {
           QueuedKey own = QueuedKey.entered(name, entered);
           entry = Optional.of(new Entry(own, entered));
+          hasEntered = true;
           if (hasEnded) {
             leave();
           } else {
@@ -112,9 +114,12 @@ final class QueuedCall<A> implements QueuedKey.Follower {
     reply.fail(reason instanceof LostException ? expired : CallerStores.statusOf(reason));
   }
 
+  /// If the key is still being written, the call leaves once that is done.
   private void ended() {
     hasEnded = true;
-    leave();
+    if (hasEntered) {
+      leave();
+    }
   }
 
   private void leave() {
