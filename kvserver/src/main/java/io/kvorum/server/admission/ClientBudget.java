@@ -185,6 +185,10 @@ public final class ClientBudget {
     if (ownBytes <= MIN_SHARE_BYTES) {
       return true;
     }
+    if (isOverdrawn()) {
+      rejections.incrementAndGet();
+      return false;
+    }
     synchronized (lock) {
       Share share = account.share();
       long mostBytes = payer(share, each -> each.bytes.get()).bytes.get();
@@ -213,16 +217,22 @@ public final class ClientBudget {
         Share payer = payer(cause.share(), Share::openBytes);
         evicted.add(evict(payer.largest().orElse(cause), "out of memory"));
       }
-      // An evicted connection frees its memory a little later. Its tenant must not outrun that.
-      if (usedBytes.get() > limitBytes + limitBytes / 4
+      if (isOverdrawn()
           && !cause.isClosed()
           && !isWithinReserve(cause.share())
           && cause.chargedBytes() > MIN_SHARE_BYTES / 8
-          && payer(cause.share(), share -> share.bytes.get()).equals(cause.share())) {
+          && (cause.share().bytes.get() > limitBytes / 2
+              || payer(cause.share(), share -> share.bytes.get()).equals(cause.share()))) {
         evicted.add(evict(cause, "out of memory"));
       }
     }
     evicted.forEach(Eviction::carryOut);
+  }
+
+  /// An evicted connection frees its memory a little later. Allocations must not outrun that, so
+  /// beyond this point nothing large is admitted, and heavy tenants are evicted as they allocate.
+  private boolean isOverdrawn() {
+    return usedBytes.get() > limitBytes + limitBytes / 4;
   }
 
   /// Returns the tenant that has to give way when `claimant` needs memory.

@@ -67,6 +67,22 @@ class ClientBudgetTest {
   }
 
   @Test
+  void evictedAnonymousClientStillHoldsMemory_userKeepsAllocating_isStopped() {
+    ConnectionAccount anonymous = anonymous("10.0.0.1");
+    anonymous.chargeHeap(20 * MIB);
+    anonymous.close();
+
+    for (int i = 0; i < 200; i++) {
+      ConnectionAccount next = user("greedy");
+      if (next.admits(4 * MIB)) {
+        next.chargeBuffer(2 * MIB);
+      }
+    }
+
+    assertThat(budget.usedBytes()).isLessThan(44 * MIB);
+  }
+
+  @Test
   void attackerFromTheSameAddress_budgetNearlyFull_smallRequestIsAdmitted() {
     anonymous("10.0.0.1").chargeHeap(30 * MIB);
 
