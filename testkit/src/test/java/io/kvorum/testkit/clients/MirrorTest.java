@@ -92,6 +92,7 @@ class MirrorTest {
       load.awaitMore(1000);
       MirrorProcess second = MirrorProcess.start(directory, flags);
       load.awaitMore(5000);
+      second.awaitFollowing(); // a mirror that has never reached its destination gives up
       copy.kill();
       copy = copy.again();
       load.awaitMore(3000);

@@ -26,6 +26,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -104,7 +105,9 @@ class DamagedMemberTest {
   void damagedTable_get_stopsTheMember() throws Exception {
     RangeRequest get = RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("m")).build();
 
-    var result = KVGrpc.newFutureStub(channel).range(get);
+    var result =
+        CompletableFuture.supplyAsync(
+            () -> KVGrpc.newBlockingStub(channel).range(get), Thread::startVirtualThread);
 
     assertStopsWithFileAndRemedy();
     assertThatThrownBy(result::get).hasCauseInstanceOf(StatusRuntimeException.class);

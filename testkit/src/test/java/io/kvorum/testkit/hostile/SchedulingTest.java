@@ -2,7 +2,6 @@ package io.kvorum.testkit.hostile;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.proto.etcd.AuthGrpc;
 import io.kvorum.proto.etcd.AuthenticateResponse;
 import io.kvorum.proto.etcd.SnapshotRequest;
 import io.kvorum.testkit.HandshakeCrowd;
@@ -16,6 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -44,7 +44,9 @@ class SchedulingTest {
       for (int i = 0; i < 300; i++) {
         Session session = sessions.get(i % sessions.size());
         logins.add(
-            AuthGrpc.newFutureStub(session.channel()).authenticate(User.WELL_BEHAVED.login()));
+            CompletableFuture.supplyAsync(
+                () -> session.auth().authenticate(User.WELL_BEHAVED.login()),
+                Thread::startVirtualThread));
       }
 
       for (Future<AuthenticateResponse> login : logins) {
