@@ -54,11 +54,14 @@ class GoodbyeTest {
     NamedEncryption.CERTIFIED.clear();
   }
 
+  /// Waits for both directions. A connection that is still in its handshake would miss the notice,
+  /// and the sender would fall back to it.
   private void connect(List<PeerAddress> ofSecond) throws InterruptedException {
     NamedEncryption.CERTIFIED.put(SECOND, ofSecond);
     sender.follow(SECOND, ofSecond);
     receiver.follow(FIRST, sender.addresses());
     sender.events.await(CONNECTED);
+    receiver.events.await("connected 1 OUTGOING");
   }
 
   /// Tells these connections that they will be closed, but none that replaces one of them.

@@ -13,7 +13,7 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /// Records what the transport reports, and waits for it.
 final class Recorder implements PeerListener {
-  private static final long PATIENCE_SECONDS = 15;
+  private static final long TIMEOUT_SECONDS = 60;
 
   /// Everything that was reported, except bytes and drops.
   final List<String> all = new CopyOnWriteArrayList<>();
@@ -31,10 +31,11 @@ final class Recorder implements PeerListener {
 
   /// Waits for this event, and skips others before it.
   void await(String event) throws InterruptedException {
-    String next = unseen.poll(PATIENCE_SECONDS, TimeUnit.SECONDS);
-    while (next != null && !next.equals(event)) {
-      next = unseen.poll(PATIENCE_SECONDS, TimeUnit.SECONDS);
-    }
+    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
+    String next;
+    do {
+      next = unseen.poll(deadline - System.nanoTime(), TimeUnit.NANOSECONDS);
+    } while (next != null && !next.equals(event));
     assertThat(next).as("reported so far: %s", all).isEqualTo(event);
   }
 
