@@ -5,6 +5,7 @@ import com.google.protobuf.UnsafeByteOperations;
 import io.kvorum.mvcc.rocks.CheckpointView;
 import io.kvorum.mvcc.rocks.MetaTable;
 import io.kvorum.mvcc.rocks.StateRecord;
+import java.nio.file.Path;
 import java.util.Collections;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -23,6 +24,25 @@ public record CheckpointFacts(
     SortedMap<String, ByteString> meta) {
   public CheckpointFacts {
     meta = Collections.unmodifiableSortedMap(new TreeMap<>(meta));
+  }
+
+  /// Returns what the checkpoint in `directory` contains, and checks that its files are complete,
+  /// without changing them. Throws [io.kvorum.mvcc.rocks.StoreUnusable] or
+  /// [io.kvorum.mvcc.rocks.StorageFailure] if a store could not continue with these files.
+  ///
+  /// @param temporary a directory for the files that RocksDB writes meanwhile
+  public static CheckpointFacts inspect(Path directory, Path temporary) {
+    try (CheckpointView view = CheckpointView.open(directory, temporary)) {
+      return of(view);
+    }
+  }
+
+  /// Like [#inspect], but also reads all files and verifies their checksums.
+  public static CheckpointFacts verify(Path directory, Path temporary) {
+    try (CheckpointView view = CheckpointView.open(directory, temporary)) {
+      view.verifyChecksums();
+      return of(view);
+    }
   }
 
   /// Returns what an open checkpoint contains.

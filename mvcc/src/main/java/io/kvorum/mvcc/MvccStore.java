@@ -4,7 +4,6 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.kvorum.invariant.Invariant;
 import io.kvorum.invariant.OwnerThread;
-import io.kvorum.mvcc.rocks.CheckpointView;
 import io.kvorum.mvcc.rocks.FailureLatch;
 import io.kvorum.mvcc.rocks.HistoryGap;
 import io.kvorum.mvcc.rocks.LeaseTable;
@@ -403,32 +402,14 @@ public final class MvccStore implements AutoCloseable {
   }
 
   /// Writes a durable copy of a published state into `directory`, which must not exist, as hard
-  /// links. [#inspect] returns which state that is. Must not be called on the thread `apply`.
+  /// links. [CheckpointFacts#inspect] returns which state that is. Must not be called on the thread
+  /// `apply`.
   public void checkpoint(Path directory) {
     pinned(
         pin -> {
           pin.database().checkpoint(directory);
           return directory;
         });
-  }
-
-  /// Returns what the checkpoint in `directory` contains, and checks that its files are complete,
-  /// without changing them. Throws [io.kvorum.mvcc.rocks.StoreUnusable] or [StorageFailure] if a
-  /// store could not continue with these files.
-  ///
-  /// @param temporary a directory for the files that RocksDB writes meanwhile
-  public static CheckpointFacts inspect(Path directory, Path temporary) {
-    try (CheckpointView view = CheckpointView.open(directory, temporary)) {
-      return CheckpointFacts.of(view);
-    }
-  }
-
-  /// Like [#inspect], but also reads all files and verifies their checksums.
-  public static CheckpointFacts verify(Path directory, Path temporary) {
-    try (CheckpointView view = CheckpointView.open(directory, temporary)) {
-      view.verifyChecksums();
-      return CheckpointFacts.of(view);
-    }
   }
 
   private static void await(CompletableFuture<Void> done) {

@@ -130,7 +130,8 @@ class DamagedTableTest {
     Path checkpoint = directory.resolve("checkpoint");
     store.store().checkpoint(checkpoint);
 
-    assertThatThrownBy(() -> MvccStore.verify(checkpoint, directory)).hasMessageContaining(".sst");
+    assertThatThrownBy(() -> CheckpointFacts.verify(checkpoint, directory))
+        .hasMessageContaining(".sst");
   }
 
   @Test

@@ -166,7 +166,7 @@ class InstallTest {
     Map<String, Long> files = filesOf(made);
     ahead.put("a", "2"); // after it was taken
 
-    CheckpointFacts facts = MvccStore.inspect(made, directory);
+    CheckpointFacts facts = CheckpointFacts.inspect(made, directory);
 
     assertThat(facts.appliedIndex()).isEqualTo(3);
     assertThat(facts.appliedTerm()).isEqualTo(3);
@@ -185,7 +185,7 @@ class InstallTest {
       }
       Path missing = checkpoint();
       Files.delete(missing.resolve(name));
-      assertThatThrownBy(() -> MvccStore.inspect(missing, directory))
+      assertThatThrownBy(() -> CheckpointFacts.inspect(missing, directory))
           .as("without %s", name)
           .isInstanceOfAny(StoreUnusable.class, StorageFailure.class);
     }
@@ -194,7 +194,8 @@ class InstallTest {
     byte[] whole = Files.readAllBytes(cut.resolve(table));
     Files.delete(cut.resolve(table)); // a hard link: its bytes are also the store's
     Files.write(cut.resolve(table), Arrays.copyOf(whole, whole.length - 1));
-    assertThatThrownBy(() -> MvccStore.inspect(cut, directory)).isInstanceOf(StoreUnusable.class);
+    assertThatThrownBy(() -> CheckpointFacts.inspect(cut, directory))
+        .isInstanceOf(StoreUnusable.class);
   }
 
   private static Map<String, Long> filesOf(Path made) throws IOException {

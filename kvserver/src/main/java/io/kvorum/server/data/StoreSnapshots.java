@@ -40,7 +40,7 @@ public final class StoreSnapshots implements SnapshotStore {
   public SnapshotMarker checkpoint(Path place) throws IOException {
     try {
       store.checkpoint(place);
-      return markerOf(MvccStore.inspect(place, directory.temporary()));
+      return markerOf(CheckpointFacts.inspect(place, directory.temporary()));
     } catch (StoreUnusable | StorageFailure e) {
       store.checkpointFailed(e);
       throw new IOException(e);
@@ -50,7 +50,7 @@ public final class StoreSnapshots implements SnapshotStore {
   @Override
   public void verifyOutgoing(Path place) {
     try {
-      var _ = MvccStore.verify(place, directory.temporary());
+      var _ = CheckpointFacts.verify(place, directory.temporary());
     } catch (StoreUnusable | StorageFailure e) {
       store.checkpointFailed(e);
     }
@@ -60,7 +60,7 @@ public final class StoreSnapshots implements SnapshotStore {
   public void verify(Path place, SnapshotMarker marker) throws IOException {
     SnapshotMarker found;
     try {
-      found = markerOf(MvccStore.verify(place, directory.temporary()));
+      found = markerOf(CheckpointFacts.verify(place, directory.temporary()));
     } catch (StoreUnusable | StorageFailure | InvariantViolation e) {
       throw new IOException("the snapshot cannot be used: " + e.getMessage(), e);
     }
