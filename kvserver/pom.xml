@@ -266,6 +266,32 @@
           <forkCount>2</forkCount>
         </configuration>
       </plugin>
+      <!-- The JVM does not notice that the jar has changed, and would load stale classes from the start-up caches. -->
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-clean-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>delete-start-up-caches</id>
+            <phase>prepare-package</phase>
+            <goals>
+              <goal>clean</goal>
+            </goals>
+            <configuration>
+              <excludeDefaultDirectories>true</excludeDefaultDirectories>
+              <filesets>
+                <fileset>
+                  <directory>${project.build.directory}/dist</directory>
+                  <includes>
+                    <include>lib/*.aot</include>
+                    <include>*.trained</include>
+                  </includes>
+                </fileset>
+              </filesets>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
       <!-- What a server process is started with: one jar, because each further one costs a start its directory and its
            manifest, and the native code of RocksDB and Netty, which a start would otherwise unpack. -->
       <plugin>
