@@ -42,6 +42,17 @@ final class FrameDecoder extends ChannelInboundHandlerAdapter {
     maxBytes = bytes;
   }
 
+  /// The length of the frame that is arriving; 0 between frames.
+  long announcedBytes() {
+    return frame == null ? 0 : length;
+  }
+
+  /// Frees the incomplete frame at once, and ignores all further input.
+  void discard() {
+    isBroken = true;
+    frame = null;
+  }
+
   @Override
   public void channelRead(ChannelHandlerContext context, Object message) {
     ByteBuf in = (ByteBuf) message;

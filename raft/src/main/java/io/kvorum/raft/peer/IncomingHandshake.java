@@ -87,12 +87,12 @@ final class IncomingHandshake extends ChannelInboundHandlerAdapter {
     PeerLinks links = server.links();
     MemberId peer = greeting.sender().member();
     halfOpen.leave();
-    frames.allow(links.sockets().limits().frameBytes());
     switch (greeting.purpose()) {
       case MESSAGES -> {
+        frames.allow(links.sockets().limits().frameBytes());
         boolean isTwoWay = greeting.version() >= HandshakeRule.TWO_WAY_VERSION;
         MessageConnection open =
-            new MessageConnection(links, peer, channel, Optional.empty(), isTwoWay);
+            new MessageConnection(links, peer, channel, frames, Optional.empty(), isTwoWay);
         channel.pipeline().replace(this, null, open);
         links.accepted(open);
       }
@@ -110,6 +110,7 @@ final class IncomingHandshake extends ChannelInboundHandlerAdapter {
 
   private SnapshotChannel forSnapshot(MemberId peer) {
     PeerLinks links = server.links();
+    frames.allow(links.sockets().limits().snapshotFrameBytes());
     SnapshotChannel open =
         new SnapshotChannel(channel, peer, links.sockets().limits(), links.listener());
     channel.pipeline().replace(this, null, open);

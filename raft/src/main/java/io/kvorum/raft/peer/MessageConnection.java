@@ -38,6 +38,7 @@ final class MessageConnection extends ChannelInboundHandlerAdapter {
   private final Channel channel;
   private final Optional<PeerAddress> dialled;
   private final boolean isTwoWay;
+  private final FrameDecoder frames;
   private final MessageAssembly assembly;
   private long receivedBytes;
   private boolean hasReceived;
@@ -53,11 +54,13 @@ final class MessageConnection extends ChannelInboundHandlerAdapter {
       PeerLinks links,
       MemberId peer,
       Channel channel,
+      FrameDecoder frames,
       Optional<PeerAddress> dialled,
       boolean isTwoWay) {
     this.links = links;
     this.peer = peer;
     this.channel = channel;
+    this.frames = frames;
     this.dialled = dialled;
     this.isTwoWay = isTwoWay;
     this.assembly = new MessageAssembly(links.sockets().limits().messageBytes());
@@ -89,6 +92,11 @@ final class MessageConnection extends ChannelInboundHandlerAdapter {
   /// Whether the peer has agreed to end the connection, so that another one should follow at once.
   boolean hasHeardGoodbye() {
     return hasHeardGoodbye;
+  }
+
+  /// The memory that the peer's incomplete frame and message will take when they are complete.
+  long announcedBytes() {
+    return frames.announcedBytes() + assembly.announcedBytes();
   }
 
   /// Tells `link` from now on when there is room for its messages, and when the connection ends.
@@ -305,6 +313,7 @@ final class MessageConnection extends ChannelInboundHandlerAdapter {
       links.listener().received(peer, receivedBytes);
       receivedBytes = 0;
     }
+    links.unknownPeers().enforceLimit();
     context.fireChannelReadComplete();
   }
 
@@ -325,7 +334,7 @@ final class MessageConnection extends ChannelInboundHandlerAdapter {
   }
 
   /// Closes the connection because of what the peer has sent.
-  private void refuse(String reason) {
+  void refuse(String reason) {
     links.sockets().rejections().log(channel, reason);
     links.listener().refusedConnection(reason);
     end(reason);
@@ -336,6 +345,8 @@ final class MessageConnection extends ChannelInboundHandlerAdapter {
   void end(String reason) {
     if (!hasEnded) {
       hasEnded = true;
+      frames.discard();
+      assembly.discard();
       var _ = channel.close();
       links.ended(this);
       if (sender != null) {

@@ -265,7 +265,7 @@ final class PeerDialler {
       complaints.clear();
       frames.allow(links.sockets().limits().frameBytes());
       MessageConnection open =
-          new MessageConnection(links, peer, accepted, Optional.of(address), isTwoWay);
+          new MessageConnection(links, peer, accepted, frames, Optional.of(address), isTwoWay);
       accepted.pipeline().replace(this, null, open);
       LOG.atInfo()
           .addKeyValue("peer", peer)

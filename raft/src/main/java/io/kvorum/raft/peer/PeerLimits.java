@@ -40,6 +40,9 @@ public record PeerLimits(
   /// Every version reads frames of this length; messages up to it are sent whole.
   private static final int STANDARD_FRAME_BYTES = 16 << 20;
 
+  /// Room for a chunk, or for the longest list of files.
+  private static final int SNAPSHOT_FRAME_BYTES = 2 << 20;
+
   /// Longest payload of an entry that fits a single frame, together with all that is around it.
   public static final int SINGLE_FRAME_ENTRY_BYTES = STANDARD_FRAME_BYTES - 1024;
 
@@ -67,6 +70,11 @@ public record PeerLimits(
         "the last wait before a retry, %2$s, is below the first, %1$s",
         firstRetry,
         lastRetry);
+  }
+
+  /// The longest frame on a snapshot connection.
+  int snapshotFrameBytes() {
+    return Math.min(frameBytes, SNAPSHOT_FRAME_BYTES);
   }
 
   /// Limits for networks of at least some Mbit/s.

@@ -29,6 +29,7 @@ public final class PeerLinks implements AutoCloseable {
   private final PeerSockets sockets;
   private final PeerListener listener;
   private final RandomGenerator random;
+  private final UnknownPeers unknownPeers;
   private final Object changing = new Object();
 
   @GuardedBy("changing")
@@ -52,6 +53,7 @@ public final class PeerLinks implements AutoCloseable {
     this.sockets = sockets;
     this.listener = listener;
     this.random = random;
+    this.unknownPeers = new UnknownPeers(sockets.limits());
   }
 
   PeerIdentity self() {
@@ -64,6 +66,10 @@ public final class PeerLinks implements AutoCloseable {
 
   PeerListener listener() {
     return listener;
+  }
+
+  UnknownPeers unknownPeers() {
+    return unknownPeers;
   }
 
   /// Sends a message to its receiver, or drops it. A peer without a connection or without room is
@@ -160,7 +166,9 @@ public final class PeerLinks implements AutoCloseable {
           }
         });
     for (MessageConnection open : List.copyOf(incoming.values())) {
-      if (!after.containsKey(open.peer())) {
+      if (after.containsKey(open.peer())) {
+        unknownPeers.remove(open);
+      } else {
         open.end("the peer is not a member");
       }
     }
@@ -209,6 +217,8 @@ public final class PeerLinks implements AutoCloseable {
     PeerLink link = links.get(connection.peer());
     if (link != null) {
       link.appeared();
+    } else {
+      unknownPeers.add(connection);
     }
   }
 
@@ -234,6 +244,7 @@ public final class PeerLinks implements AutoCloseable {
 
   /// A connection has ended.
   void ended(MessageConnection connection) {
+    unknownPeers.remove(connection);
     if (incoming.remove(connection.peer(), connection)) {
       LOG.atInfo().addKeyValue("peer", connection.peer()).log("peer disconnected");
       listener.disconnected(connection.peer(), Direction.INCOMING);

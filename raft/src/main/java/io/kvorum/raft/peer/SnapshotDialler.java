@@ -137,7 +137,7 @@ final class SnapshotDialler implements SnapshotNetwork {
       if (flaw.isPresent()) {
         throw new IOException(address.socket() + ": " + flaw.get());
       }
-      decoder.allow(limits.frameBytes()); // before the next frame is read
+      decoder.allow(limits.snapshotFrameBytes()); // before the next frame is read
       return new Opened(opened, reply.orElseThrow());
     } catch (IOException | RuntimeException e) {
       opened.close();

@@ -131,6 +131,7 @@ class PeerDeliveryTest {
   void messagesLongerThanAFrame_sent_arriveWholeAndInOrder() throws Exception {
     PeerLimits roomy = withQueue(500, 64L << 20);
     PeerServer server = fixture.server(directory, 0, roomy);
+    server.links().update(Map.of(SECOND, List.of()));
     PeerLinks links = fixture.links(SECOND_IDENTITY, addressOf(server), roomy, atLinks);
     atLinks.await("connected 1 OUTGOING");
     List<Envelope> sent =

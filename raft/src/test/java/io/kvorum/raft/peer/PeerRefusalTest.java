@@ -18,6 +18,7 @@ import io.kvorum.proto.peer.HandshakeReply.Verdict;
 import io.kvorum.proto.peer.Part;
 import io.kvorum.raft.log.FaultyFiles;
 import io.kvorum.raft.log.FaultyFiles.Operation;
+import io.kvorum.raft.membership.MemberId;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.net.InetAddress;
@@ -27,6 +28,7 @@ import java.net.SocketTimeoutException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.AfterEach;
@@ -101,6 +103,28 @@ class PeerRefusalTest {
     RawPeer raw = accepted(SECOND_IDENTITY).frame(part(LIMITS.messageBytes() + 1, new byte[100]));
 
     assertRefused(raw, "member 2 sent a part of 16777217 bytes");
+  }
+
+  @Test
+  void unknownPeers_incompleteMessagesExceedTheBudget_theLargestIsRefused() throws Exception {
+    int budget = LIMITS.messageBytes() / 4;
+    RawPeer largest = accepted(SECOND_IDENTITY).frame(part(budget - 100, new byte[100]));
+
+    accepted(PeerFixture.identity(new MemberId(4), 1)).writeInt(101);
+
+    assertRefused(largest, "incomplete messages from unknown members exceed 4194304 bytes");
+  }
+
+  @Test
+  void unknownPeers_tooManyConnect_theOldestIsRefused() throws Exception {
+    server.links().update(Map.of(THIRD_IDENTITY.member(), List.of()));
+    RawPeer oldest = accepted(SECOND_IDENTITY);
+
+    for (int i = 0; i < UnknownPeers.MAX_CONNECTIONS; i++) {
+      accepted(PeerFixture.identity(new MemberId(100 + i), 1));
+    }
+
+    assertRefused(oldest, "too many connections from unknown members");
   }
 
   @Test

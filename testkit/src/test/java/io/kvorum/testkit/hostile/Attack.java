@@ -322,7 +322,7 @@ enum Attack {
   /// Introduces itself as a new member of the cluster, and then never finishes its largest frame.
   private static Attacker.Script unknownPeer(Testbed.Member target) {
     AtomicInteger connections = new AtomicInteger();
-    byte[] start = new byte[1 << 20];
+    byte[] start = new byte[PEER_FRAME_BYTES - 1];
     return (socket, progress) -> {
       byte[] handshake =
           Handshake.newBuilder()
