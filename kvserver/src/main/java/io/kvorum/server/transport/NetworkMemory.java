@@ -7,10 +7,13 @@ import io.netty.util.internal.PlatformDependent;
 public final class NetworkMemory {
   private static final String BOUND = "io.netty.maxDirectMemory";
 
-  /// The property that makes Netty keep fewer buffers for reuse. With a heap as small as a
-  /// member's, Netty would set it and keep no buffer above 16 KiB. New memory has to be zeroed,
-  /// which takes a quarter of the CPU time of a range of 10,000 keys.
-  private static final String THRIFT = "io.netty.allocator.lowMemory";
+  /// The property that keeps Netty from pooling buffers above 16 KiB. Netty would set it even for a
+  /// member's default heap, where zeroing new buffers makes large responses noticeably slower.
+  private static final String LOW_MEMORY = "io.netty.allocator.lowMemory";
+
+  /// A member with a smaller heap has less than 1 GiB in all. It cannot afford the large chunks
+  /// that the pool retains after a burst, outside of any budget.
+  private static final long POOLING_HEAP_BYTES = 240L << 20;
 
   /// The property for events about each buffer in Java's flight recorder. Loading their classes
   /// takes a tenth of a second of the first request.
@@ -27,7 +30,8 @@ public final class NetworkMemory {
   /// precedence.
   public static long limit(long bytes) {
     setUnlessGiven(BOUND, Long.toString(bytes));
-    setUnlessGiven(THRIFT, "false");
+    setUnlessGiven(
+        LOW_MEMORY, Boolean.toString(Runtime.getRuntime().maxMemory() < POOLING_HEAP_BYTES));
     setUnlessGiven(EVENTS, "false");
     setUnlessGiven(LEAK_DETECTION, "disabled");
     return PlatformDependent.maxDirectMemory();
