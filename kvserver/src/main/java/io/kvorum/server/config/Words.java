@@ -23,13 +23,16 @@ import org.jspecify.annotations.Nullable;
 /// `java.nio.file.NoSuchFileException: /x`.
 public final class Words {
   private static final Pattern WORD_BOUNDARY = Pattern.compile("(?<=[a-z0-9])(?=[A-Z])");
+
+  // These patterns match only at the start of a word. Otherwise a long word takes quadratic time.
   private static final Pattern ADDRESS =
       Pattern.compile(
-          "([\\w.:-]*)(?<!/)/(<unresolved>|[0-9.]{7,15}|\\[?[0-9a-f]*:[0-9a-f:]+]?)(?=:\\d)");
+          "(?<![\\w.:-])([\\w.:-]*+)(?<!/)/"
+              + "(<unresolved>|[0-9.]{7,15}|\\[?[0-9a-f]*:[0-9a-f:]+]?)(?=:\\d)");
 
   /// The text with which Netty begins its errors of system calls.
   private static final Pattern SYSTEM_CALL =
-      Pattern.compile("\\w+\\(\\.\\.\\) failed(?: with error\\(-?\\d+\\))?: ");
+      Pattern.compile("\\b\\w++\\(\\.\\.\\) failed(?: with error\\(-?\\d+\\))?: ");
 
   /// An error of the native TLS library.
   private static final Pattern TLS_ERROR =

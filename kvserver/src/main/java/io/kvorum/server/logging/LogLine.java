@@ -29,6 +29,13 @@ record LogLine(
   private static final DateTimeFormatter TIME =
       DateTimeFormatter.ofPattern("yyyy-MM-dd'T'HH:mm:ss.SSSSSSX", Locale.ROOT)
           .withZone(ZoneOffset.UTC);
+
+  /// Messages and fields may quote a client's input, and a line must not grow with it.
+  private static final int MAX_TEXT_CHARS = 2 << 10;
+
+  private static final int MAX_STACK_TRACE_CHARS = 32 << 10;
+  private static final int MAX_LIST_ELEMENTS = 64;
+
   private static final String OWN = "io.kvorum.";
 
   LogLine {
@@ -45,7 +52,7 @@ record LogLine(
         TIME.format(event.getInstant()),
         name.startsWith(OWN) ? Optional.empty() : Optional.of(name),
         caller(event),
-        String.valueOf(event.getFormattedMessage()),
+        truncate(String.valueOf(event.getFormattedMessage())),
         fields(event));
   }
 
@@ -71,10 +78,11 @@ record LogLine(
     }
     if (event.getThrowableProxy() != null) {
       if (!hasError && event.getThrowableProxy() instanceof ThrowableProxy proxy) {
-        fields.add(new Field("error", Words.of(proxy.getThrowable())));
+        fields.add(new Field("error", truncate(Words.of(proxy.getThrowable()))));
       }
       if (event.getLevel().isGreaterOrEqual(Level.ERROR)) {
-        fields.add(new Field("stacktrace", ThrowableProxyUtil.asString(event.getThrowableProxy())));
+        String trace = ThrowableProxyUtil.asString(event.getThrowableProxy());
+        fields.add(new Field("stacktrace", truncate(trace, MAX_STACK_TRACE_CHARS)));
       }
     }
     return fields;
@@ -86,10 +94,23 @@ record LogLine(
       case null -> "";
       case Boolean flag -> flag;
       case Number number -> number;
-      case String text -> pair.key.equals("reason") ? Words.plain(text) : text;
+      case String text -> pair.key.equals("reason") ? Words.plain(truncate(text)) : truncate(text);
       case Path path -> path.toString();
-      case Collection<?> values -> values.stream().map(Words::of).toList();
-      case Object other -> Words.of(other);
+      case Collection<?> values ->
+          values.stream().limit(MAX_LIST_ELEMENTS).map(Words::of).map(LogLine::truncate).toList();
+      case Object other -> truncate(Words.of(other));
     };
+  }
+
+  private static String truncate(String text) {
+    return truncate(text, MAX_TEXT_CHARS);
+  }
+
+  private static String truncate(String text, int maxChars) {
+    if (text.length() <= maxChars) {
+      return text;
+    }
+    int end = Character.isLowSurrogate(text.charAt(maxChars)) ? maxChars - 1 : maxChars;
+    return text.substring(0, end) + "... (" + text.length() + " characters)";
   }
 }

@@ -12,6 +12,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -62,6 +63,21 @@ class LogLinesTest {
                 + "\"caller\":\"logging/LogLinesTest.java:\\d+\",\"msg\":\"became leader\","
                 + "\"took\":\"1.5s\",\"snapshot-catchup-entries\":1000,"
                 + "\"path\":\"a \\\\\"quoted\\\\\" path\"}\n");
+  }
+
+  @Test
+  void hugeInput_logged_isTruncatedEverywhere() throws Exception {
+    use(LogLevel.INFO, LogFormat.JSON);
+    String input = "x".repeat(1_900_000);
+
+    log.atError()
+        .addKeyValue("user", input)
+        .addKeyValue("roles", List.of(input))
+        .setCause(new IllegalArgumentException(input))
+        .log(input);
+
+    assertThat(Files.size(file)).isLessThan(50_000);
+    assertThat(Files.readString(file)).contains("x... (1900000 characters)");
   }
 
   @Test
@@ -130,7 +146,7 @@ class LogLinesTest {
             LogFormat.JSON,
             List.of(new LogOutput.File(file)),
             Optional.of(new LogRotation(1, 0, 2, false, false))));
-    String filler = "x".repeat(20_000);
+    List<String> filler = Collections.nCopies(10, "x".repeat(2_000));
 
     for (int i = 0; i < 100; i++) {
       log.atInfo().addKeyValue("filler", filler).log("line {}", i);
