@@ -28,6 +28,10 @@ import java.util.Optional;
 ///
 /// Owned by the thread `apply`.
 final class TxnCommand {
+  /// A put with `ignore_value` holds a copy of the stored value until its transaction ends. This
+  /// limits their total if there are several. It must be the same on all members.
+  private static final long MAX_KEPT_VALUE_BYTES = 16 << 20;
+
   private final KvCommands keys;
 
   TxnCommand(KvCommands keys) {
@@ -63,6 +67,22 @@ final class TxnCommand {
           };
       if (refused.isPresent()) {
         return refused;
+      }
+    }
+    return checkKeptValues(path, before);
+  }
+
+  private static Optional<Rejection> checkKeptValues(TxnPath path, WriteTxn before) {
+    int count = 0;
+    long bytes = 0;
+    for (RequestOp operation : path.operations()) {
+      PutRequest put = operation.getRequestPut();
+      if (put.getIgnoreValue()) {
+        count++;
+        bytes += before.get(put.getKey()).orElseThrow().value().size();
+        if (count > 1 && bytes > MAX_KEPT_VALUE_BYTES) {
+          return Optional.of(new Rejection.KeptValuesTooLarge());
+        }
       }
     }
     return Optional.empty();

@@ -25,6 +25,9 @@ public sealed interface Rejection {
   /// A put is to keep the value or lease of a key that does not exist.
   record KeyNotFound() implements Rejection {}
 
+  /// The puts of a transaction with `ignore_value` would copy too many bytes of stored values.
+  record KeptValuesTooLarge() implements Rejection {}
+
   /// The replicated NOSPACE alarm is raised. The free disk space of a member must not decide this,
   /// because it differs between members.
   record NoSpace() implements Rejection {}

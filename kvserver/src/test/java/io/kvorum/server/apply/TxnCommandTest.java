@@ -64,6 +64,24 @@ class TxnCommandTest {
   }
 
   @Test
+  void putsWithIgnoreValue_copyMoreThanSixteenMebibytes_areRejected() {
+    TxnRequest.Builder touches = TxnRequest.newBuilder();
+    for (int i = 0; i < 16; i++) {
+      bench.put("key-" + i, "v".repeat(1 << 20));
+      touches.addSuccess(
+          put(PutRequest.newBuilder().setKey(bytes("key-" + i)).setIgnoreValue(true)));
+    }
+    assertThat(run(touches).getResponsesCount()).isEqualTo(16);
+    bench.put("key-0", "v".repeat((1 << 20) + 1));
+    long head = bench.store.head();
+
+    Rejection rejection = bench.rejection(txn(touches));
+
+    assertThat(rejection).isEqualTo(new Rejection.KeptValuesTooLarge());
+    assertThat(bench.store.head()).isEqualTo(head);
+  }
+
+  @Test
   void guardFails_failureBranchRuns_andThatIsNoError() {
     TxnResponse response =
         run(

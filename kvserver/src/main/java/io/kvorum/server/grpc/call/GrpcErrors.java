@@ -121,6 +121,7 @@ public final class GrpcErrors {
       case Rejection.LeaseTtlTooLarge _ ->
           Status.OUT_OF_RANGE.withDescription("etcdserver: too large lease TTL");
       case Rejection.KeyNotFound _ -> KEY_NOT_FOUND;
+      case Rejection.KeptValuesTooLarge _ -> REQUEST_TOO_LARGE;
       case Rejection.NoSpace _ -> NO_SPACE;
       case Rejection.Corrupt _ -> Status.DATA_LOSS.withDescription("etcdserver: corrupt cluster");
       case Rejection.Membership(var refusal) -> statusOf(refusal);

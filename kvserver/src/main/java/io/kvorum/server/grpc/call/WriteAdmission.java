@@ -46,6 +46,9 @@ public final class WriteAdmission implements Writes.Commands {
   /// A long delete is slow only once. After that, it skips tombstones.
   private static final long LONG_DELETE_COST = CAPACITY / 16;
 
+  /// A put with `ignore_value` rewrites a stored value of unknown size.
+  private static final long KEPT_VALUE_COST = CAPACITY / 16;
+
   private final Writes.Commands log;
   private final Predicate<List<KeyRange>> areShort;
   private final FairLimiter liveness;
@@ -87,6 +90,9 @@ public final class WriteAdmission implements Writes.Commands {
     if (command.hasTxn()) {
       return workOf(command.getTxn());
     }
+    if (command.getPut().getIgnoreValue()) {
+      return KEPT_VALUE_COST;
+    }
     DeleteRangeRequest delete = command.getDeleteRange();
     return delete.getRangeEnd().isEmpty()
         ? 0
@@ -95,6 +101,7 @@ public final class WriteAdmission implements Writes.Commands {
 
   private long workOf(TxnRequest outermost) {
     long operations = 0;
+    long keptValues = 0;
     List<KeyRange> compared = new ArrayList<>();
     List<KeyRange> deleted = new ArrayList<>();
     Deque<TxnRequest> nested = new ArrayDeque<>(0);
@@ -107,6 +114,9 @@ public final class WriteAdmission implements Writes.Commands {
         for (RequestOp operation : branch) {
           DeleteRangeRequest delete = operation.getRequestDeleteRange();
           addIfRange(deleted, delete.getKey(), delete.getRangeEnd());
+          if (operation.getRequestPut().getIgnoreValue()) {
+            keptValues++;
+          }
           if (operation.hasRequestTxn()) {
             nested.add(operation.getRequestTxn());
           }
@@ -114,6 +124,7 @@ public final class WriteAdmission implements Writes.Commands {
       }
     }
     return operations * OPERATION_COST
+        + keptValues * KEPT_VALUE_COST
         + costIfLong(compared, LONG_COMPARE_COST)
         + costIfLong(deleted, deleted.size() * LONG_DELETE_COST);
   }
