@@ -96,6 +96,16 @@ class RangeStreamTest {
   }
 
   @Test
+  void userWithoutPermission_streams_isDeniedBeforeAnyChunkIsScheduled() {
+    served.apply(new AuthRecords().withUser("alice")::store);
+
+    Status status = new SlowReader(ALL, served.tokenOf("alice")).drainToEnd();
+
+    assertThat(status.getCode()).isEqualTo(Status.Code.PERMISSION_DENIED);
+    assertThat(served.streamReaders).isEmpty();
+  }
+
+  @Test
   void rightsLostBetweenChunks_streamed_endsAsDenied() {
     fill(100, 100_000);
     served.apply(

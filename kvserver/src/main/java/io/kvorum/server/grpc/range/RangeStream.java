@@ -82,6 +82,12 @@ final class RangeStream {
 
   /// Starts the stream from the newest state. Called on the event loop.
   void start() {
+    try {
+      streams.access().pin(request).close(); // authorizes the call before it reserves memory
+    } catch (StatusRuntimeException denied) {
+      fail(denied.getStatus());
+      return;
+    }
     started = true;
     readNext();
   }
