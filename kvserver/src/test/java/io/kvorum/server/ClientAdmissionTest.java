@@ -5,7 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
 import com.google.protobuf.ByteString;
+import io.grpc.Compressor;
+import io.grpc.CompressorRegistry;
+import io.grpc.Grpc;
+import io.grpc.InsecureChannelCredentials;
+import io.grpc.ManagedChannel;
 import io.grpc.Status;
+import io.grpc.reflection.v1.ServerReflectionGrpc;
+import io.grpc.reflection.v1.ServerReflectionRequest;
 import io.kvorum.proto.etcd.AuthEnableRequest;
 import io.kvorum.proto.etcd.AuthGrpc;
 import io.kvorum.proto.etcd.AuthUserAddRequest;
@@ -14,10 +21,15 @@ import io.kvorum.proto.etcd.KVGrpc;
 import io.kvorum.proto.etcd.LeaseGrpc;
 import io.kvorum.proto.etcd.LeaseKeepAliveRequest;
 import io.kvorum.proto.etcd.PutRequest;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.OutputStream;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.LongStream;
+import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -98,6 +110,57 @@ class ClientAdmissionTest {
     assertThat(Status.fromThrowable(denial).getDescription())
         .isEqualTo("etcdserver: user name is empty");
     assertThat(metric("etcd_disk_wal_write_bytes_total")).isLessThan(1 << 20);
+  }
+
+  @Test
+  void manyEmptyGzipMembers_sent_failOnlyTheirCall() throws Exception {
+    ByteArrayOutputStream empty = new ByteArrayOutputStream();
+    new GZIPOutputStream(empty).close();
+    Compressor hostile =
+        new Compressor() {
+          @Override
+          public String getMessageEncoding() {
+            return "gzip";
+          }
+
+          @Override
+          public OutputStream compress(OutputStream out) throws IOException {
+            for (int i = 0; i < 90_000; i++) {
+              empty.writeTo(out);
+            }
+            return new GZIPOutputStream(out);
+          }
+        };
+    CompressorRegistry compressors = CompressorRegistry.newEmptyInstance();
+    compressors.register(hostile);
+    ManagedChannel channel =
+        Grpc.newChannelBuilder(served.channel().authority(), InsecureChannelCredentials.create())
+            .compressorRegistry(compressors)
+            .build();
+    var kv = KVGrpc.newBlockingStub(channel).withDeadlineAfter(Duration.ofSeconds(30));
+    try {
+      Throwable failure = catchThrowable(() -> kv.withCompression("gzip").put(LARGE_PUT));
+
+      assertThat(failure).hasMessage("INTERNAL: grpc: request could not be read");
+      assertThat(kv.put(LARGE_PUT).getHeader().getRevision()).isEqualTo(2);
+    } finally {
+      channel.shutdownNow();
+    }
+  }
+
+  @Test
+  void largeReflectionRequest_sent_isRejected() throws Exception {
+    var stream = ServerReflectionGrpc.newBlockingV2Stub(served.channel()).serverReflectionInfo();
+
+    var _ =
+        stream.write(
+            ServerReflectionRequest.newBuilder()
+                .setHost("h".repeat(20_000))
+                .setListServices("")
+                .build());
+
+    assertThat(catchThrowable(stream::read))
+        .hasMessageStartingWith("RESOURCE_EXHAUSTED: grpc: received message larger than max");
   }
 
   private double metric(String name) throws Exception {

@@ -38,6 +38,9 @@ import java.util.function.Supplier;
 final class RequestDecoding {
   private static final String KEEP_ALIVE = LeaseGrpc.getLeaseKeepAliveMethod().getFullMethodName();
 
+  /// gRPC's reflection service keeps a request, uncharged, for as long as its client does not read.
+  private static final int MAX_REFLECTION_REQUEST_BYTES = 2 << 10;
+
   private final int maxRequestBytes;
   private final AccessControl access;
   private final Executor inflaters;
@@ -85,8 +88,10 @@ final class RequestDecoding {
     if (!(generated.getMessagePrototype() instanceof Message prototype)) {
       throw new IllegalArgumentException(method + " is not a protobuf method");
     }
+    boolean isReflection = method.getFullMethodName().startsWith("grpc.reflection.");
+    int maxBytes = isReflection ? MAX_REFLECTION_REQUEST_BYTES : maxRequestBytes;
     return (MethodDescriptor.Marshaller<Decoded<Q>>)
-        (MethodDescriptor.Marshaller<?>) new RequestMarshaller(prototype, maxRequestBytes);
+        (MethodDescriptor.Marshaller<?>) new RequestMarshaller(prototype, maxBytes);
   }
 
   /// Whether calls of a method are admitted even if their client is over its share.
@@ -233,13 +238,11 @@ final class RequestDecoding {
 
     @Override
     public void onCancel() {
-
       cancel();
     }
 
     @Override
     public void onComplete() {
-
       if (call.isRevoked()) {
         cancel();
       } else {

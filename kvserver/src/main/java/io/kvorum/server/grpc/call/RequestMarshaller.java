@@ -19,7 +19,6 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.util.Arrays;
 import java.util.function.Supplier;
-import java.util.zip.GZIPInputStream;
 
 /// Decodes request messages and enforces the limits on their size and nesting. The error texts are
 /// those of etcd's gRPC library.
@@ -63,7 +62,7 @@ final class RequestMarshaller implements MethodDescriptor.Marshaller<Decoded<Mes
         () ->
             orFailure(
                 () -> {
-                  try (InputStream inflating = new GZIPInputStream(compressed.newInput())) {
+                  try (InputStream inflating = new BoundedGzipInputStream(compressed.newInput())) {
                     ByteString bytes = readAll(inflating, account);
                     return decode(bytes, bytes.size(), account);
                   } finally {
