@@ -405,11 +405,9 @@ public final class MvccStore implements AutoCloseable {
   /// links. [CheckpointFacts#inspect] returns which state that is. Must not be called on the thread
   /// `apply`.
   public void checkpoint(Path directory) {
-    pinned(
-        pin -> {
-          pin.database().checkpoint(directory);
-          return directory;
-        });
+    try (ReadTxn txn = read()) {
+      txn.pin().database().checkpoint(directory); // the caller decides whether a failure is fatal
+    }
   }
 
   private static void await(CompletableFuture<Void> done) {

@@ -135,6 +135,13 @@ class DamagedTableTest {
   }
 
   @Test
+  void checkpoint_cannotBeCreated_leavesTheStoreRunning() {
+    assertThatThrownBy(() -> store.store().checkpoint(directory)).hasMessageContaining("exists");
+
+    assertThat(failure).isNotDone();
+  }
+
+  @Test
   void currentFileLost_openedTwice_isRefusedAndTheTablesStay() throws IOException {
     store.store().closeWithoutFlush();
     List<Path> tables = tables();

@@ -63,7 +63,8 @@ public final class StorageFailure extends RuntimeException {
       String message = String.valueOf(at.getMessage());
       if (message.contains("Too many open files")) { // neither Java nor RocksDB has a code for it
         return Kind.TOO_MANY_OPEN_FILES;
-      } else if (message.contains("No space left on device")) {
+      } else if (message.contains("No space left on device")
+          || message.contains("quota exceeded")) {
         return Kind.DISK_FULL;
       } else if (at instanceof StorageFailure known) {
         return known.kind;
