@@ -26,6 +26,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
+import java.util.regex.Pattern;
 import javax.crypto.spec.SecretKeySpec;
 
 /// JSON Web Tokens (RFC 7519), which are valid wherever their signature can be checked. They have
@@ -37,6 +38,14 @@ public final class SignedTokens implements Tokens {
   /// How many tokens are remembered, so that their signatures need not be checked for every
   /// request.
   private static final int MAX_KNOWN = 10_000;
+
+  /// Longer tokens are verified at each call, so that the cache stays small.
+  private static final int MAX_KNOWN_CHARS = 1 << 10;
+
+  /// Three base64url parts (RFC 7515 §7.1). The library would accept a signature with trailing
+  /// garbage, and it parses the header recursively before it verifies anything.
+  private static final Pattern COMPACT_FORMAT =
+      Pattern.compile("[\\w-]{1,1024}+\\.[\\w-]++\\.[\\w-]++");
 
   private static final String USER = "username";
   private static final String REVISION = "revision";
@@ -166,7 +175,9 @@ public final class SignedTokens implements Tokens {
       if (known.size() >= MAX_KNOWN) {
         known.clear();
       }
-      known.put(token, valid);
+      if (token.length() <= MAX_KNOWN_CHARS) {
+        known.put(token, valid);
+      }
     }
     return now().isBefore(valid.expiry()) ? Optional.of(valid.user()) : Optional.empty();
   }
@@ -177,6 +188,9 @@ public final class SignedTokens implements Tokens {
   }
 
   private Optional<Valid> checked(String token) {
+    if (!COMPACT_FORMAT.matcher(token).matches()) {
+      return Optional.empty();
+    }
     try {
       Claims claims = parser.parseSignedClaims(token).getPayload();
       Date expiry = claims.getExpiration();

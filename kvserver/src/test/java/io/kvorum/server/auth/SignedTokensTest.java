@@ -60,6 +60,14 @@ class SignedTokensTest {
         .isEmpty();
   }
 
+  @Test
+  void validToken_withTrailingGarbage_isRejected() throws Exception {
+    SignedTokens tokens = start("HS256", Optional.empty(), Optional.of(secret("one")));
+    String token = tokens.issue(ALICE).orElseThrow();
+
+    assertThat(tokens.owner(token + "!".repeat(60_000), 9)).isEmpty();
+  }
+
   private Path otherKey(String algorithm) throws Exception {
     KeyPair keys = keysFor(algorithm);
     return write("PRIVATE KEY", (keys == RSA ? OTHER_RSA : keys).getPrivate());
