@@ -72,7 +72,12 @@ public final class BackupFiles {
   /// @return the deleted backups
   List<Backup> makeRoom(long bytes, Instant now) throws IOException {
     List<Backup> all = all(now);
-    List<Backup> expendable = allButLast(1, all);
+    List<Backup> expendable = new ArrayList<>();
+    for (Backup old : allButLast(1, all)) {
+      if (!isHardLinked(old.file())) {
+        expendable.add(old);
+      }
+    }
     int count = 0;
     long freed = 0;
     while (count < expendable.size() && freed < bytes) {
@@ -83,6 +88,12 @@ public final class BackupFiles {
       Files.deleteIfExists(old.file());
     }
     return deleted;
+  }
+
+  /// Deleting such a file frees nothing.
+  private static boolean isHardLinked(Path file) throws IOException {
+    return file.getFileSystem().supportedFileAttributeViews().contains("unix")
+        && (int) Files.getAttribute(file, "unix:nlink") > 1;
   }
 
   private static List<Backup> allButLast(int count, List<Backup> backups) {

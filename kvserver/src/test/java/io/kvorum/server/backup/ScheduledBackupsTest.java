@@ -212,6 +212,21 @@ class ScheduledBackupsTest {
   }
 
   @Test
+  void oldestBackupIsHardLinked_diskIsFull_itIsNotDeletedForSpace(@TempDir Path archive)
+      throws IOException {
+    diskBytes = 2L * "revision 4711".length();
+    ScheduledBackups backups = schedule(directory);
+    tick(backups, HOUR);
+    Path oldest = directory.resolve(names().getFirst());
+    Files.createLink(archive.resolve("weekly.db"), oldest);
+    tick(backups, HOUR);
+
+    tick(backups, HOUR);
+
+    assertThat(oldest).exists();
+  }
+
+  @Test
   void diskThatOnlyDeletingAllBackupsWouldFree_backupIsDue_deletesNothing() throws IOException {
     ScheduledBackups backups = schedule(directory);
     tick(backups, HOUR);
