@@ -27,7 +27,12 @@ import java.io.OutputStream;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.stream.LongStream;
 import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.AfterEach;
@@ -161,6 +166,17 @@ class ClientAdmissionTest {
 
     assertThat(catchThrowable(stream::read))
         .hasMessageStartingWith("RESOURCE_EXHAUSTED: grpc: received message larger than max");
+  }
+
+  @Test
+  void manyScrapes_atOnce_allGetTheMetrics() throws Exception {
+    Callable<String> scrape = () -> served.get("/metrics");
+
+    try (ExecutorService scrapers = Executors.newVirtualThreadPerTaskExecutor()) {
+      for (Future<String> response : scrapers.invokeAll(Collections.nCopies(100, scrape))) {
+        assertThat(response.get()).contains("etcd_server_has_leader");
+      }
+    }
   }
 
   private double metric(String name) throws Exception {

@@ -7,25 +7,28 @@ import io.kvorum.server.transport.HttpExchange;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.Executor;
-import java.util.concurrent.Semaphore;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.IntConsumer;
 import java.util.function.Supplier;
 import java.util.zip.GZIPOutputStream;
 
 /// `/metrics`: the metrics in Prometheus's text format, compressed for clients that accept that.
-/// Writing a thousand meters takes milliseconds, so it is done outside the event loops, for a few
-/// scrapes at a time. Further scrapes are answered with 503.
+/// Writing a thousand meters takes milliseconds, so it is done outside the event loops. The scrapes
+/// that arrive meanwhile share the next rendering, so a flood of them locks nobody out.
 final class MetricsEndpoint implements HttpExchange.Handler {
-  private static final int MAX_RENDERINGS = 4;
   private static final Header TYPE =
       new Header("content-type", "text/plain; version=0.0.4; charset=utf-8");
 
   private final Supplier<String> text;
   private final Executor renderers;
   private final IntConsumer statuses;
-  private final Semaphore places = new Semaphore(MAX_RENDERINGS);
+  private final BlockingQueue<HttpExchange> waiting = new LinkedBlockingQueue<>();
+  private final AtomicBoolean isRendering = new AtomicBoolean();
 
   /// @param statuses receives the HTTP status of every answer
   MetricsEndpoint(Supplier<String> text, Executor renderers, IntConsumer statuses) {
@@ -36,28 +39,41 @@ final class MetricsEndpoint implements HttpExchange.Handler {
 
   @Override
   public void handle(HttpExchange exchange) {
-    if (!places.tryAcquire()) {
-      statuses.accept(503);
-      exchange.send(HttpAnswer.text(503, "too many scrapes at once\n"));
-      return;
-    }
-    boolean compressed = exchange.request().header("accept-encoding").orElse("").contains("gzip");
-    renderers.execute(
-        () -> {
-          try {
-            statuses.accept(200);
-            exchange.send(answer(compressed));
-          } finally {
-            places.release();
-          }
-        });
+    waiting.add(exchange);
+    renderIfIdle();
   }
 
-  private HttpAnswer answer(boolean compressed) {
+  private void renderIfIdle() {
+    if (!waiting.isEmpty() && isRendering.compareAndSet(false, true)) {
+      renderers.execute(
+          () -> {
+            try {
+              respondToWaiting();
+            } finally {
+              isRendering.set(false);
+              renderIfIdle();
+            }
+          });
+    }
+  }
+
+  private void respondToWaiting() {
+    List<HttpExchange> scrapes = new ArrayList<>();
+    waiting.drainTo(scrapes);
     ByteString body = ByteString.copyFromUtf8(text.get());
-    return compressed
-        ? new HttpAnswer(200, List.of(TYPE, new Header("content-encoding", "gzip")), gzip(body))
-        : new HttpAnswer(200, List.of(TYPE), body);
+    HttpAnswer plain = new HttpAnswer(200, List.of(TYPE), body);
+    HttpAnswer compressed =
+        scrapes.stream().anyMatch(MetricsEndpoint::acceptsGzip)
+            ? new HttpAnswer(200, List.of(TYPE, new Header("content-encoding", "gzip")), gzip(body))
+            : plain;
+    for (HttpExchange scrape : scrapes) {
+      statuses.accept(200);
+      scrape.send(acceptsGzip(scrape) ? compressed : plain);
+    }
+  }
+
+  private static boolean acceptsGzip(HttpExchange scrape) {
+    return scrape.request().header("accept-encoding").orElse("").contains("gzip");
   }
 
   private static ByteString gzip(ByteString body) {
