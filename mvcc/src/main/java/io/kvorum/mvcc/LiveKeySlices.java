@@ -67,7 +67,7 @@ final class LiveKeySlices {
   /// All keys attached to a lease.
   static Source attachedTo(long lease) {
     return (view, last) -> {
-      List<byte[]> keys = LeaseTable.attachedKeys(view, lease, last, SLICE_KEYS);
+      List<byte[]> keys = LeaseTable.attachedKeys(view, lease, last, SLICE_KEYS, SLICE_BYTES);
       if (keys.isEmpty()) {
         return Slice.NONE;
       }
@@ -105,7 +105,7 @@ final class LiveKeySlices {
 
     void add(byte[] key, byte[] row) {
       keys.add(new LiveKey(key, StoredRecord.parse(row)));
-      bytes += row.length;
+      bytes += key.length + row.length;
     }
 
     boolean hasRoom() {

@@ -33,7 +33,8 @@ final class Versions {
       hops.count(record, older, end);
       record = older;
     }
-    return record.isLive() ? record : null;
+    // A history row also holds the next version, which no reader accounts for.
+    return record.isLive() ? record.detached() : null;
   }
 
   /// Whether `key` was live before the change `end`. Skips whole generations.

@@ -1,6 +1,5 @@
 package io.kvorum.server.apply;
 
-import com.google.protobuf.ByteString;
 import io.kvorum.mvcc.KeyRange;
 import io.kvorum.mvcc.KeyValue;
 import io.kvorum.mvcc.RangeQuery;
@@ -41,7 +40,7 @@ final class LateReads {
     if (query.range().isSingleKey() && bytesAtOnce <= MAX_BYTES_AT_ONCE) {
       RangeResult found = txn.range(query, revision);
       if (found.kvs().stream().allMatch(this::fits)) {
-        return Optional.of(revision > 0 ? copyOf(found) : found);
+        return Optional.of(found);
       }
     }
     late.add(new LateRead(operation, query, txn.rangeEnd(revision)));
@@ -68,23 +67,6 @@ final class LateReads {
   private boolean fits(KeyValue kv) {
     bytesAtOnce += (long) kv.key().size() + kv.value().size();
     return bytesAtOnce <= MAX_BYTES_AT_ONCE;
-  }
-
-  /// A historical value shares its array with the neighboring version, which may be far larger.
-  private static RangeResult copyOf(RangeResult found) {
-    List<KeyValue> copies =
-        found.kvs().stream()
-            .map(
-                kv ->
-                    new KeyValue(
-                        kv.key(),
-                        ByteString.copyFrom(kv.value().asReadOnlyByteBuffer()),
-                        kv.createRevision(),
-                        kv.modRevision(),
-                        kv.version(),
-                        kv.lease()))
-            .toList();
-    return new RangeResult(copies, found.more(), found.count());
   }
 
   /// The current operation has ended. Further reads belong to the next one.

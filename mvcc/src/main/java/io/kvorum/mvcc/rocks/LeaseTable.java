@@ -87,11 +87,19 @@ public final class LeaseTable {
   /// stands before all keys.
   public static List<byte[]> attachedKeys(
       StateView view, long leaseId, byte @Nullable [] after, int most) {
+    return attachedKeys(view, leaseId, after, most, Long.MAX_VALUE);
+  }
+
+  /// Likewise, but ends with the key that brings their total length to `maxBytes`.
+  public static List<byte[]> attachedKeys(
+      StateView view, long leaseId, byte @Nullable [] after, int most, long maxBytes) {
     List<byte[]> keys = new ArrayList<>();
+    long bytes = 0;
     byte[] end = KeyLayout.prefixEnd(KeyLayout.attachmentPrefix(leaseId));
     try (RowCursor rows = view.scan(Family.LEASE, startAfter(leaseId, after), end)) {
-      while (keys.size() < most && rows.isValid()) {
+      while (keys.size() < most && bytes < maxBytes && rows.isValid()) {
         keys.add(KeyLayout.attachedUserKey(rows.key()));
+        bytes += keys.getLast().length;
         rows.next();
       }
     }

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
 import java.util.TreeSet;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.WriteBatch;
@@ -24,6 +25,9 @@ public final class StateBatch implements RowChanges, AutoCloseable {
   /// The fewest neighbouring removals that become a range. A range costs something, because every
   /// later read looks at all ranges until RocksDB has rewritten the files below them.
   public static final int SHORTEST_RUN = 128;
+
+  /// Fewer removals become a range, too, if their keys take this much memory.
+  private static final int SHORTEST_RUN_BYTES = 256 << 10;
 
   /// The value of a pending removal; compared by identity.
   static final byte[] REMOVED = new byte[0];
@@ -186,12 +190,18 @@ public final class StateBatch implements RowChanges, AutoCloseable {
       PendingRows changes = pending(range.family());
       int first = changes.ceiling(range.from());
       int end = changes.ceiling(range.end());
-      if (end - first >= shortestRun && areRemoved(changes, first, end)) {
+      if (isWorthARange(changes, first, end) && areRemoved(changes, first, end)) {
         changes.forget(first, end);
         removed(range.family()).add(range.from(), range.end());
       }
     }
     emptied.clear();
+  }
+
+  private boolean isWorthARange(PendingRows changes, int first, int end) {
+    return end - first >= shortestRun
+        || IntStream.range(first, end).mapToLong(row -> changes.key(row).length).sum()
+            >= SHORTEST_RUN_BYTES;
   }
 
   /// Whether none of the rows `[first, end)` was set again.

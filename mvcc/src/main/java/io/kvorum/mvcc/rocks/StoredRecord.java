@@ -1,6 +1,7 @@
 package io.kvorum.mvcc.rocks;
 
 import java.nio.ByteBuffer;
+import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /// One version of a key, decoded in place (spec/mvcc.md §2.1, §2.2). It is a live record, or the
@@ -180,6 +181,11 @@ public final class StoredRecord {
 
   /// The revision of the entry that has to be read next.
   public record Target(long main, int sub) {}
+
+  /// This record, copied if it would otherwise keep a much larger array reachable.
+  public StoredRecord detached() {
+    return bytes.length <= 4L * encodedSize() ? this : parse(Arrays.copyOfRange(bytes, from, to));
+  }
 
   /// The array from which this record was decoded. Must not be changed.
   public byte[] bytes() {

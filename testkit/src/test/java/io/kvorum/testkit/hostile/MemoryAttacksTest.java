@@ -3,8 +3,13 @@ package io.kvorum.testkit.hostile;
 import static com.google.protobuf.ByteString.copyFromUtf8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
+import io.kvorum.proto.etcd.DeleteRangeRequest;
+import io.kvorum.proto.etcd.LeaseGrantRequest;
+import io.kvorum.proto.etcd.LeaseRevokeRequest;
 import io.kvorum.proto.etcd.PutRequest;
 import io.kvorum.proto.etcd.RangeRequest;
+import io.kvorum.proto.etcd.RangeResponse;
 import io.kvorum.testkit.hostile.Testbed.Member;
 import io.kvorum.testkit.hostile.Testbed.Options;
 import io.kvorum.testkit.hostile.Testbed.User;
@@ -17,6 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// No client can make a member run out of memory, or claim the memory that others need.
 @Timeout(300)
@@ -28,6 +34,15 @@ class MemoryAttacksTest {
       PutRequest.newBuilder()
           .setKey(copyFromUtf8("good/large"))
           .setValue(Dataset.zeros(1 << 20))
+          .build();
+
+  /// This many keys or values of 1 MiB exceed the heap of a small member.
+  private static final int MORE_THAN_THE_HEAP = 140;
+
+  private static final RangeRequest NUMBERED_KEYS =
+      RangeRequest.newBuilder()
+          .setKey(copyFromUtf8("hostile/numbered/"))
+          .setRangeEnd(copyFromUtf8("hostile/numbered0"))
           .build();
 
   @TempDir private Path directory;
@@ -69,6 +84,64 @@ class MemoryAttacksTest {
     try (Testbed testbed = Testbed.start(directory, SMALL_MEMBER, Dataset.LEASED_KEYS)) {
       assertHarmless(testbed, user, attack);
     }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void keysLargerThanTheHeapInTotal_deletedAtOnce_memberKeepsServing(boolean byRevoke)
+      throws Exception {
+    try (Testbed testbed = Testbed.start(directory, SMALL_MEMBER);
+        Session session = testbed.connect(testbed.leader(), User.PERMITTED)) {
+      long lease =
+          session.lease().leaseGrant(LeaseGrantRequest.newBuilder().setTTL(600).build()).getID();
+      for (int i = 0; i < MORE_THAN_THE_HEAP; i++) {
+        ByteString key = numberedKey(i).concat(LARGE_PUT.getValue());
+        session
+            .kv()
+            .put(PutRequest.newBuilder().setKey(key).setLease(byRevoke ? lease : 0).build());
+      }
+
+      if (byRevoke) {
+        session.lease().leaseRevoke(LeaseRevokeRequest.newBuilder().setID(lease).build());
+      } else {
+        session
+            .kv()
+            .deleteRange(
+                DeleteRangeRequest.newBuilder()
+                    .setKey(NUMBERED_KEYS.getKey())
+                    .setRangeEnd(NUMBERED_KEYS.getRangeEnd())
+                    .build());
+      }
+
+      assertThat(session.kv().range(NUMBERED_KEYS).getCount()).isZero();
+    }
+  }
+
+  @Test
+  void smallValuesReplacedByLargeOnes_readAtTheOldRevision_takeLittleMemory() throws Exception {
+    try (Testbed testbed = Testbed.start(directory, SMALL_MEMBER);
+        Session session = testbed.connect(testbed.leader(), User.PERMITTED)) {
+      long revision = 0;
+      for (int i = 0; i < MORE_THAN_THE_HEAP; i++) {
+        PutRequest put =
+            PutRequest.newBuilder().setKey(numberedKey(i)).setValue(copyFromUtf8("x")).build();
+        revision = session.kv().put(put).getHeader().getRevision();
+      }
+      for (int i = 0; i < MORE_THAN_THE_HEAP; i++) {
+        session.kv().put(LARGE_PUT.toBuilder().setKey(numberedKey(i)).build());
+      }
+
+      RangeResponse old =
+          session.kv().range(NUMBERED_KEYS.toBuilder().setRevision(revision).build());
+
+      assertThat(old.getKvsList())
+          .hasSize(MORE_THAN_THE_HEAP)
+          .allMatch(kv -> kv.getValue().size() == 1);
+    }
+  }
+
+  private static ByteString numberedKey(int number) {
+    return copyFromUtf8("hostile/numbered/" + (1_000 + number));
   }
 
   /// Attacks the leader. During and after the attack, a client that was already connected must be
