@@ -39,6 +39,7 @@ final class MetricsEndpoint implements HttpExchange.Handler {
 
   @Override
   public void handle(HttpExchange exchange) {
+    statuses.accept(200);
     waiting.add(exchange);
     renderIfIdle();
   }
@@ -67,7 +68,6 @@ final class MetricsEndpoint implements HttpExchange.Handler {
             ? new HttpAnswer(200, List.of(TYPE, new Header("content-encoding", "gzip")), gzip(body))
             : plain;
     for (HttpExchange scrape : scrapes) {
-      statuses.accept(200);
       scrape.send(acceptsGzip(scrape) ? compressed : plain);
     }
   }
