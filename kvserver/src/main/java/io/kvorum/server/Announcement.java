@@ -74,8 +74,8 @@ final class Announcement {
     return done;
   }
 
-  /// Proposes a cluster version if the cluster has none yet, with the feature level at which every
-  /// cluster starts. Later, the leader raises both.
+  /// Proposes a cluster version if the cluster has none yet, with this program's feature level.
+  /// After an upgrade, the leader raises both.
   private void decideVersion() {
     if (cluster.get().version().isPresent()) {
       done.complete(null);
@@ -86,7 +86,7 @@ final class Announcement {
             .setClusterVersion(
                 ClusterVersion.newBuilder()
                     .setVersion(config.reportedMinorVersion())
-                    .setFeatureLevel(FeatureLevel.FIRST)),
+                    .setFeatureLevel(FeatureLevel.newest())),
         () -> done.complete(null));
   }
 

@@ -35,7 +35,7 @@ final class ClusterSide implements AutoCloseable {
     MemberConfig.Consensus consensus = config.consensus();
     MemberConfig.DataChecks dataChecks = config.checks();
     PeerAnswer.Version ownVersion =
-        new PeerAnswer.Version(config.reportedVersion(), FeatureLevel.NEWEST);
+        new PeerAnswer.Version(config.reportedVersion(), FeatureLevel.newest());
     this.hashes =
         lifetime.add(
             new KeyHashes(

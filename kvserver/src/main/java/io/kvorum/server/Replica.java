@@ -4,6 +4,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
 import io.kvorum.mvcc.ChangeSet;
 import io.kvorum.mvcc.watch.WatchHub;
+import io.kvorum.proto.storage.ClusterVersion;
 import io.kvorum.raft.EntryKind;
 import io.kvorum.raft.RaftOptions;
 import io.kvorum.raft.SnapshotMarker;
@@ -12,7 +13,6 @@ import io.kvorum.raft.membership.Configuration;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.node.RaftNode;
 import io.kvorum.raft.node.RaftNodeOptions;
-import io.kvorum.raft.peer.PeerLimits;
 import io.kvorum.server.apply.Applier;
 import io.kvorum.server.apply.ApplyLimits;
 import io.kvorum.server.apply.ApplyListener;
@@ -361,17 +361,13 @@ final class Replica {
       };
     }
 
-    /// Members with an older program cannot read long messages, and do not know newer commands.
-    /// Once the cluster reaches the feature level for them, there are no such members left.
     @Override
-    public boolean reachesAll(int level, ByteString payload) {
-      boolean isLong = payload.size() > PeerLimits.SINGLE_FRAME_ENTRY_BYTES;
-      int needed = Math.max(level, isLong ? FeatureLevel.LONG_MESSAGES : FeatureLevel.FIRST);
-      return needed == FeatureLevel.FIRST
-          || clusterState()
+    public boolean hasReached(int level) {
+      return level
+          <= clusterState()
               .version()
-              .filter(reached -> reached.getFeatureLevel() >= needed)
-              .isPresent();
+              .map(ClusterVersion::getFeatureLevel)
+              .orElse(FeatureLevel.FIRST);
     }
 
     @Override

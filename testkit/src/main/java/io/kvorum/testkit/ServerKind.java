@@ -1,10 +1,10 @@
 package io.kvorum.testkit;
 
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 
 /// The server that a process runs. Both accept etcd's flags.
 public enum ServerKind {
@@ -43,26 +43,31 @@ public enum ServerKind {
     return command;
   }
 
-  /// The command that starts an earlier version of Kvorum. `-Dkvorum.older` must contain its class
-  /// path; without it, the result is empty.
-  public static Optional<List<String>> olderKvorum() {
-    return Optional.of(System.getProperty("kvorum.older", ""))
-        .filter(classPath -> !classPath.isBlank())
-        .map(classPath -> server(java(), classPath));
+  /// The command that starts the packaged Kvorum with the classes in `patch` instead of its own.
+  public static List<String> patchedKvorum(Path patch) {
+    return server(
+        javaWithNativeCode(), patch + File.pathSeparator + libraries().resolve("kvorum.jar"));
   }
 
   private static List<String> packagedKvorum() throws IOException {
-    Path libraries =
-        Path.of(System.getProperty("kvorum.root", "."), "kvserver", "target", "dist", "lib")
-            .toAbsolutePath();
-    String jar = libraries.resolve("kvorum.jar").toString();
-    List<String> command = java();
-    command.add("-Djava.library.path=" + libraries.resolve("native"));
     if (!PATCH.isEmpty()) {
-      return server(command, PATCH + System.getProperty("path.separator") + jar);
+      return patchedKvorum(Path.of(PATCH));
     }
+    String jar = libraries().resolve("kvorum.jar").toString();
+    List<String> command = javaWithNativeCode();
     command.add("-XX:SharedArchiveFile=" + ClassArchive.of(List.copyOf(command), jar));
     return server(command, jar);
+  }
+
+  private static Path libraries() {
+    return Path.of(System.getProperty("kvorum.root", "."), "kvserver", "target", "dist", "lib")
+        .toAbsolutePath();
+  }
+
+  private static List<String> javaWithNativeCode() {
+    List<String> command = java();
+    command.add("-Djava.library.path=" + libraries().resolve("native"));
+    return command;
   }
 
   private static List<String> server(List<String> java, String classPath) {

@@ -124,15 +124,10 @@ final class MembershipCommands {
     return applied(execution);
   }
 
-  /// Stores the version that the cluster has reached. Below the level [FeatureLevel#RISING_VERSION]
-  /// the latest command determines the version. From that level on, the highest version counts.
+  /// Stores the version that the cluster has reached. Neither it nor the level ever falls.
   ApplyResult execute(ClusterVersion request, Execution execution) {
     FeatureLevel.check(request.getFeatureLevel());
-    ClusterVersion reached =
-        version
-            .filter(before -> before.getFeatureLevel() >= FeatureLevel.RISING_VERSION)
-            .map(before -> higher(before, request))
-            .orElse(request);
+    ClusterVersion reached = version.map(before -> higher(before, request)).orElse(request);
     var stored =
         io.kvorum.proto.storage.ClusterVersion.newBuilder()
             .setVersion(FORMAT)

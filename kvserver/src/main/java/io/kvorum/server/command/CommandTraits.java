@@ -110,11 +110,8 @@ public record CommandTraits(
       case MEMBER_ATTRIBUTES -> etcd("ClusterMemberAttrSet", RESERVED, WAITS, NO_ALARM, NO_KEYS);
       case CLUSTER_VERSION -> etcd("ClusterVersionSet", RESERVED, WAITS, NO_ALARM, NO_KEYS);
       case MEMBER_CHANGE, MEMBER_ADDRESSES -> own(RESERVED, WAITS, NO_ALARM, NO_KEYS);
-      case AUTH_CHANGE ->
-          own(RESERVED, WAITS, NO_ALARM, LATER_REQUESTS).since(FeatureLevel.ACCESS_CONTROL);
-      case LOGIN ->
-          etcd("Authenticate", RESERVED, WAITS, NO_ALARM, NO_KEYS)
-              .since(FeatureLevel.ACCESS_CONTROL);
+      case AUTH_CHANGE -> own(RESERVED, WAITS, NO_ALARM, LATER_REQUESTS);
+      case LOGIN -> etcd("Authenticate", RESERVED, WAITS, NO_ALARM, NO_KEYS);
       // A newer program has written the command. The state machine stops the member.
       case COMMAND_NOT_SET -> own(ORDINARY, FAILS, NO_ALARM, NO_KEYS);
     };
@@ -130,9 +127,5 @@ public record CommandTraits(
       Priority priority, Patience patience, RefusedUnder refusedUnder, Effect effect) {
     return new CommandTraits(
         Optional.empty(), priority, patience, refusedUnder, effect, FeatureLevel.FIRST);
-  }
-
-  private CommandTraits since(int firstLevel) {
-    return new CommandTraits(etcdName, priority, patience, refusedUnder, effect, firstLevel);
   }
 }

@@ -183,7 +183,7 @@ record Foundation(long clusterId, MemberId self, List<Member> members, Kind kind
   private static void refuseIncompatible(RemoteCluster remote, ApiVersion version)
       throws DataFailure {
     Optional<ReachedVersion> reached = remote.reached();
-    if (reached.isPresent() && !reached.get().admits(version, FeatureLevel.NEWEST)) {
+    if (reached.isPresent() && !reached.get().admits(version, FeatureLevel.newest())) {
       throw new DataFailure(
           "incompatible with current running cluster: it has reached %s, this member speaks %s"
               .formatted(reached.get(), version));

@@ -86,9 +86,8 @@ public final class Proposals implements AutoCloseable {
     /// then certainly not done.
     boolean propose(long token, EntryKind kind, ByteString payload);
 
-    /// Whether all members can receive an entry of this length, and know the commands of this
-    /// feature level. If not, the command waits until they do.
-    default boolean reachesAll(int level, ByteString payload) {
+    /// Whether the cluster has reached this feature level. Its commands wait until then.
+    default boolean hasReached(int level) {
       return true;
     }
 
@@ -295,7 +294,7 @@ public final class Proposals implements AutoCloseable {
   private void add(long token, Waiting command) {
     waitingBytes.addAndGet(command.payload.size());
     waiting.put(token, command);
-    if (!log.reachesAll(command.traits.level(), command.payload)) {
+    if (isBeyondMembers(command)) {
       park(token);
     } else if (!log.propose(token, command.kind, command.payload)) {
       fail(token, new ProposalFailure.TooManyRequests());
@@ -310,7 +309,7 @@ public final class Proposals implements AutoCloseable {
   private void proposeParked() {
     waiting.forEach(
         (token, command) -> {
-          if (log.reachesAll(command.traits.level(), command.payload)
+          if (!isBeyondMembers(command)
               && command.leaveParked()
               && !log.propose(token, command.kind, command.payload)) {
             command.park();
@@ -330,17 +329,14 @@ public final class Proposals implements AutoCloseable {
 
   /// Whether some member does not know the command.
   private boolean isBeyondMembers(Waiting command) {
-    return !log.reachesAll(command.traits.level(), ByteString.EMPTY);
+    return !log.hasReached(command.traits.level());
   }
 
   private ProposalFailure timeoutOf(Waiting late) {
     if (late.end()) {
-      if (isBeyondMembers(late)) {
-        return new ProposalFailure.MembersOutdated();
-      }
-      return log.reachesAll(late.traits.level(), late.payload)
-          ? new ProposalFailure.NoLeader()
-          : new ProposalFailure.RequestTooLarge(late.payload.size());
+      return isBeyondMembers(late)
+          ? new ProposalFailure.MembersOutdated()
+          : new ProposalFailure.NoLeader();
     }
     return new ProposalFailure.TimedOut(
         leaders.electionAround(late.submittedNanos)

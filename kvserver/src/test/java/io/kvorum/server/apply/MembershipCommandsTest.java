@@ -66,42 +66,34 @@ class MembershipCommandsTest {
 
     bench.applied(
         LogCommand.newBuilder()
-            .setClusterVersion(ClusterVersion.newBuilder().setVersion("3.7.0").setFeatureLevel(2)));
+            .setClusterVersion(ClusterVersion.newBuilder().setVersion("3.7.0").setFeatureLevel(1)));
 
     bench.close();
     bench = new Workbench(directory);
     var version = bench.batches.clusterState().version().orElseThrow();
     assertThat(version.getClusterVersion()).isEqualTo("3.7.0");
-    assertThat(version.getFeatureLevel()).isEqualTo(2);
+    assertThat(version.getFeatureLevel()).isEqualTo(1);
   }
 
   @Test
-  void firstLevel_versionSetTwice_isTheLaterOne() {
-    bench.applied(version("3.7.0", 1));
-    bench.applied(version("3.6.0", 1));
+  void clusterVersion_lowerVersionOrLevelSet_nothingFalls() {
+    bench.applied(version("3.9.0", 1));
 
-    assertReached("3.6.0", 1);
-  }
-
-  @Test
-  void risingVersionLevel_lowerVersionOrLevelSet_nothingFalls() {
-    bench.applied(version("3.9.0", 2));
-
-    bench.applied(version("3.10.0", 1));
-    assertReached("3.10.0", 2);
-    bench.applied(version("3.9.0", 2));
-    assertReached("3.10.0", 2);
-    bench.applied(version("whatever", 2));
-    assertReached("3.10.0", 2);
+    bench.applied(version("3.10.0", 0));
+    assertReached("3.10.0", 1);
+    bench.applied(version("3.9.0", 1));
+    assertReached("3.10.0", 1);
+    bench.applied(version("whatever", 1));
+    assertReached("3.10.0", 1);
   }
 
   @Test
   void levelOfANewerProgram_set_stopsTheMember() {
-    var _ = bench.propose(version("3.7.0", FeatureLevel.NEWEST + 1));
+    var _ = bench.propose(version("3.7.0", FeatureLevel.newest() + 1));
 
     assertThatThrownBy(bench::applyAll)
         .isInstanceOf(ProgramOutdated.class)
-        .hasMessageContaining("feature level " + (FeatureLevel.NEWEST + 1));
+        .hasMessageContaining("feature level " + (FeatureLevel.newest() + 1));
   }
 
   @Test
@@ -114,7 +106,7 @@ class MembershipCommandsTest {
             io.kvorum.proto.storage.ClusterVersion.newBuilder()
                 .setVersion(1)
                 .setClusterVersion("3.7.0")
-                .setFeatureLevel(FeatureLevel.NEWEST + 1)
+                .setFeatureLevel(FeatureLevel.newest() + 1)
                 .build()
                 .toByteString());
 

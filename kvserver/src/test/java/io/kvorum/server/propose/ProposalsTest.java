@@ -47,7 +47,6 @@ class ProposalsTest {
   private final List<Long> tokens = new ArrayList<>();
   private final List<ByteString> payloads = new ArrayList<>();
   private boolean inboxFull;
-  private int reachingBytes = Integer.MAX_VALUE;
   private int reachedLevel = Integer.MAX_VALUE;
   private Runnable whenProposed = () -> {};
   private Proposals proposals = proposalsWith(LIMITS);
@@ -265,62 +264,31 @@ class ProposalsTest {
   }
 
   @Test
-  void commandThatAnEarlierVersionCannotRead_submitted_waitsUntilAllMembersCan() {
-    proposals.leaderChanged(Optional.of(MEMBER_5));
-    reachingBytes = 100;
-
-    Outcome put = submitValue(200);
-    proposals.tick(clock.getAsLong());
-    assertThat(tokens).isEmpty();
-    reachingBytes = 300;
-    proposals.tick(clock.getAsLong());
-
-    assertThat(tokens).hasSize(1);
-    assertThat(put.events).isEmpty();
-  }
-
-  @Test
-  void commandThatAnEarlierVersionCannotRead_timesOut_isRefusedAsTooLarge() {
-    reachingBytes = 100;
-    Outcome put = submitValue(200);
-
-    clock.advance(LIMITS.requestTimeout());
-    proposals.tick(clock.getAsLong());
-    loop.runAll();
-
-    assertThat(tokens).isEmpty();
-    assertThat(put.events.getFirst()).isInstanceOf(ProposalFailure.RequestTooLarge.class);
-  }
-
-  @Test
   void commandThatAMemberDoesNotKnow_submitted_waitsUntilAllMembersDo() {
     proposals.leaderChanged(Optional.of(MEMBER_5));
-    reachedLevel = FeatureLevel.ACCESS_CONTROL - 1;
+    reachedLevel = FeatureLevel.FIRST - 1;
 
     Outcome enable = submitAuthEnable();
     proposals.tick(clock.advance(Duration.ofSeconds(4)));
     assertThat(tokens).isEmpty();
-    reachedLevel = FeatureLevel.ACCESS_CONTROL;
+    reachedLevel = FeatureLevel.FIRST;
     proposals.tick(clock.getAsLong());
 
     assertThat(tokens).hasSize(1);
     assertThat(enable.events).isEmpty();
   }
 
-  /// Such a member would apply the commands of clients without asking for permission.
   @Test
   void commandThatAMemberDoesNotKnow_memberStaysAsItIs_isRefusedWithTheReason() {
     proposals.leaderChanged(Optional.of(MEMBER_5));
-    reachedLevel = FeatureLevel.ACCESS_CONTROL - 1;
+    reachedLevel = FeatureLevel.FIRST - 1;
     Outcome enable = submitAuthEnable();
-    Outcome put = submitPut("a");
 
     proposals.tick(clock.advance(Duration.ofSeconds(5)));
     loop.runAll();
 
     assertThat(enable.events).containsExactly(new ProposalFailure.MembersOutdated());
-    assertThat(tokens).as("only the put").hasSize(1);
-    assertThat(put.events).isEmpty();
+    assertThat(tokens).isEmpty();
   }
 
   private Outcome submitAuthEnable() {
@@ -406,8 +374,8 @@ class ProposalsTest {
           }
 
           @Override
-          public boolean reachesAll(int level, ByteString payload) {
-            return level <= reachedLevel && payload.size() <= reachingBytes;
+          public boolean hasReached(int level) {
+            return level <= reachedLevel;
           }
         };
     return new Proposals(self, limits, log, backlog, clock);

@@ -43,9 +43,6 @@ public record PeerLimits(
   /// Room for a chunk, or for the longest list of files.
   private static final int SNAPSHOT_FRAME_BYTES = 2 << 20;
 
-  /// Longest payload of an entry that fits a single frame, together with all that is around it.
-  public static final int SINGLE_FRAME_ENTRY_BYTES = STANDARD_FRAME_BYTES - 1024;
-
   public PeerLimits {
     Invariant.check(
         frameBytes >= 1024 && frameBytes <= 1 << 28,

@@ -1,42 +1,41 @@
 package io.kvorum.testkit.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.google.protobuf.ByteString;
 import io.kvorum.proto.etcd.AuthEnableRequest;
 import io.kvorum.proto.etcd.AuthGrpc;
+import io.kvorum.proto.etcd.AuthUserAddRequest;
+import io.kvorum.proto.etcd.AuthUserGrantRoleRequest;
+import io.kvorum.proto.etcd.AuthenticateRequest;
 import io.kvorum.proto.etcd.MoveLeaderRequest;
 import io.kvorum.proto.etcd.RangeRequest;
 import io.kvorum.proto.mvcc.KeyValue;
 import io.kvorum.testkit.ServerKind;
 import io.kvorum.testkit.cluster.PlainCluster.Member;
+import io.kvorum.testkit.cluster.PlainCluster.Place;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
-import java.util.OptionalInt;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import javax.tools.ToolProvider;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Replaces the members of an earlier build by this one, one by one, while clients work. Clients
-/// must not notice it. When the last member is replaced, the cluster must begin to use the new
-/// features (decision 13).
+/// Feature levels in a cluster of processes (decision 13). The "next version" is this build with
+/// one more level.
 class UpgradeTest {
   private static final int SIGTERM_STATUS = 143;
   private static final Duration ENOUGH = Duration.ofMinutes(2);
 
-  /// The feature level of this build.
-  private static final int NEWEST_LEVEL = 4;
-
-  /// The first feature level at which there are users and roles.
-  private static final int LEVEL_WITH_USERS = 4;
+  private static final int NEXT_LEVEL = 2;
 
   /// Makes the leader compare the members' data all the time. So the old and the new program must
   /// compute the same hashes.
@@ -48,23 +47,66 @@ class UpgradeTest {
 
   @TempDir Path directory;
 
+  private List<String> nextVersion;
+
+  @BeforeEach
+  void buildNextVersion() throws IOException {
+    Path original =
+        Path.of(System.getProperty("kvorum.root", "."))
+            .resolve("kvserver/src/main/java/io/kvorum/server/command/FeatureLevel.java");
+    Path patch = Files.createDirectory(directory.resolve("patch"));
+    Path source = patch.resolve(original.getFileName());
+    Files.writeString(
+        source,
+        Files.readString(original)
+            .replaceFirst("int NEWEST = \\w+;", "int NEWEST = " + NEXT_LEVEL + ";"));
+    nextVersion = ServerKind.patchedKvorum(patch);
+    String classPath = nextVersion.get(nextVersion.indexOf("-cp") + 1);
+    String[] arguments = {
+      "-proc:none", "-cp", classPath, "-d", patch.toString(), source.toString()
+    };
+    assertThat(ToolProvider.getSystemJavaCompiler().run(null, null, null, arguments)).isZero();
+  }
+
   @Test
-  void olderMembersReplacedOneByOneUnderLoad_noCallFails_levelRisesAfterTheLast() throws Exception {
-    Optional<List<String>> older = ServerKind.olderKvorum();
-    assumeTrue(
-        older.isPresent(),
-        "build an earlier commit (mvn -DskipTests -pl kvserver -am package) and pass"
-            + " -Dkvorum.older='DIR/kvserver/target/*:DIR/kvserver/target/dist/lib/*'");
-    try (PlainCluster cluster = PlainCluster.start(older.get(), directory, CHECKS)) {
+  void membersReplacedOneByOneUnderLoad_noCallFails_levelRisesAfterTheLast() throws Exception {
+    try (PlainCluster cluster = PlainCluster.start(directory, CHECKS)) {
       List<Member> order = new ArrayList<>(cluster.followers());
       order.add(cluster.leader());
       upgradeUnderLoad(order);
     }
   }
 
+  @Test
+  void newCluster_oneMemberNeverStarts_hasItsProgramsLevelAndAuthentication() throws Exception {
+    List<Place> places =
+        List.of(Place.of(directory, "n0"), Place.of(directory, "n1"), Place.of(directory, "n2"));
+    String initialCluster = PlainCluster.founders(places);
+    try (Member first =
+            new Member(places.get(0), places.get(0).spawn(nextVersion, initialCluster));
+        Member second =
+            new Member(places.get(1), places.get(1).spawn(nextVersion, initialCluster))) {
+      first.process().awaitHealthy();
+      second.process().awaitHealthy();
+      var auth = AuthGrpc.newBlockingStub(first.kv().getChannel());
+
+      var _ =
+          auth.userAdd(AuthUserAddRequest.newBuilder().setName("root").setPassword("x").build());
+      var _ =
+          auth.userGrantRole(
+              AuthUserGrantRoleRequest.newBuilder().setUser("root").setRole("root").build());
+      var _ = auth.authEnable(AuthEnableRequest.getDefaultInstance());
+
+      AuthenticateRequest root =
+          AuthenticateRequest.newBuilder().setName("root").setPassword("x").build();
+      assertThat(auth.authenticate(root).getToken()).isNotEmpty();
+      assertThat(level(first)).isEqualTo(NEXT_LEVEL);
+    }
+  }
+
   /// Replaces the members in this order. The streams of the load begin at the second member, and
   /// continue at the first, which has been replaced by then.
-  private static void upgradeUnderLoad(List<Member> order) throws Exception {
+  private void upgradeUnderLoad(List<Member> order) throws Exception {
     List<String> endpoints = Stream.of(1, 0, 2).map(order::get).map(Member::endpoint).toList();
     try (SteadyLoad load = SteadyLoad.start(endpoints)) {
       load.awaitMoreWrites();
@@ -82,12 +124,11 @@ class UpgradeTest {
       load.awaitMoreWrites();
       assertThat(order.getFirst().leads()).as("older members follow a new one").isTrue();
       assertMixed(order);
-      assertNoAccessControl(order.getFirst());
 
       replace(order.getLast());
       load.awaitMoreWrites();
       for (Member member : order) {
-        awaitLevel(member, NEWEST_LEVEL);
+        awaitLevel(member, NEXT_LEVEL);
       }
       load.finish();
       KeyHash.assertEqualOn(order);
@@ -95,9 +136,9 @@ class UpgradeTest {
     }
   }
 
-  private static void replace(Member member) throws Exception {
+  private void replace(Member member) throws Exception {
     assertThat(member.process().terminate()).isEqualTo(SIGTERM_STATUS);
-    member.startAs(ServerKind.KVORUM.command(), CHECKS);
+    member.startAs(nextVersion, CHECKS);
     member.process().awaitHealthy();
   }
 
@@ -107,30 +148,11 @@ class UpgradeTest {
         from.maintenance().moveLeader(MoveLeaderRequest.newBuilder().setTargetID(target).build());
   }
 
-  /// Checks that all members have the same data. If the old program does not know feature levels,
-  /// the cluster must still be at level 1.
   private static void assertMixed(List<Member> order) throws Exception {
     assertSameKeys(order);
-    if (level(order.getLast()).isEmpty()) {
-      assertThat(level(order.getFirst())).hasValue(1);
-    }
+    assertThat(level(order.getFirst())).isEqualTo(NEXT_LEVEL - 1);
   }
 
-  /// The older member would apply the commands of clients without asking for permission.
-  private static void assertNoAccessControl(Member member) throws Exception {
-    if (level(member).orElse(0) < LEVEL_WITH_USERS) {
-      assertThatThrownBy(
-              () ->
-                  AuthGrpc.newBlockingStub(member.kv().getChannel())
-                      .authEnable(AuthEnableRequest.getDefaultInstance()))
-          .hasMessage(
-              "FAILED_PRECONDITION: kvorum: not possible until every member runs and supports"
-                  + " users and roles");
-    }
-  }
-
-  /// Compares the keys themselves, since `HashKV` of older builds computes another hash (decision
-  /// 14).
   private static void assertSameKeys(List<Member> members) {
     RangeRequest everything =
         RangeRequest.newBuilder()
@@ -149,16 +171,16 @@ class UpgradeTest {
 
   private static void awaitLevel(Member member, int wanted) throws Exception {
     long deadlineNanos = System.nanoTime() + ENOUGH.toNanos();
-    while (level(member).orElse(0) != wanted) {
+    while (level(member) != wanted) {
       assertThat(System.nanoTime()).as("the level rises").isLessThan(deadlineNanos);
       TimeUnit.MILLISECONDS.sleep(50);
     }
   }
 
-  /// The feature level of the cluster as the member reports it, or nothing if its program does not
-  /// know levels.
-  private static OptionalInt level(Member member) throws Exception {
+  /// The feature level of the cluster as the member reports it.
+  private static int level(Member member) throws Exception {
     Matcher found = LEVEL.matcher(member.page("/metrics"));
-    return found.find() ? OptionalInt.of(Integer.parseInt(found.group(1))) : OptionalInt.empty();
+    assertThat(found.find()).isTrue();
+    return Integer.parseInt(found.group(1));
   }
 }

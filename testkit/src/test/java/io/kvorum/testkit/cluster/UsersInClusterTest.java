@@ -60,27 +60,13 @@ class UsersInClusterTest {
     cluster = PlainCluster.start(directory, SHORT_LOG, "--bcrypt-cost=4");
     root = client("root", cluster.members());
     Auth auth = root.auth();
-    addFirstUser(auth);
+    auth.addUser("root", "root").join();
     auth.addUser("alice", "alice").join();
     auth.addRole("writer").join();
     auth.grantPermission("writer", permission(FIRST, END)).join();
     auth.grantRole("alice", "writer").join();
     auth.grantRole("root", "root").join();
     auth.enable().join();
-  }
-
-  /// There are no users before the members have found out that all of them support it.
-  private static void addFirstUser(Auth auth) {
-    long deadlineNanos = System.nanoTime() + PATIENCE.toNanos();
-    while (true) {
-      try {
-        auth.addUser("root", "root").join();
-        return;
-      } catch (CompletionException tooEarly) {
-        assertThat(tooEarly).hasMessageContaining("not possible until every member");
-        assertThat(System.nanoTime()).as("there can be users").isLessThan(deadlineNanos);
-      }
-    }
   }
 
   @AfterEach

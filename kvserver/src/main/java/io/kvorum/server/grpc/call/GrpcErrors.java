@@ -192,7 +192,7 @@ public final class GrpcErrors {
       case ProposalFailure.TooManyRequests _ -> TOO_MANY_REQUESTS;
       case ProposalFailure.ChangeRefused(var refusal) -> statusOf(refusal);
       case ProposalFailure.MembersOutdated _ ->
-          refused("kvorum: not possible until every member runs and supports users and roles");
+          refused("kvorum: not possible until every member has been upgraded");
       case ProposalFailure.RequestTooLarge _ -> REQUEST_TOO_LARGE;
       case ProposalFailure.StoppedBefore _, ProposalFailure.StoppedAfter _ -> STOPPED;
       case ProposalFailure.Overtaken _ -> TIMED_OUT;

@@ -164,7 +164,7 @@ class GrpcErrorsTest {
         row(
             of(new ProposalFailure.MembersOutdated()),
             Code.FAILED_PRECONDITION,
-            "kvorum: not possible until every member runs and supports users and roles"),
+            "kvorum: not possible until every member has been upgraded"),
         row(
             of(new ProposalFailure.RequestTooLarge(1_600_000)),
             Code.INVALID_ARGUMENT,
