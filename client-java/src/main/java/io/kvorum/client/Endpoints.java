@@ -63,7 +63,7 @@ final class Endpoints implements AutoCloseable {
             : null;
     for (Endpoint endpoint : this.endpoints) {
       NettyChannelBuilder channel =
-          NettyChannelBuilder.forTarget("dns:///" + endpoint.address)
+          channelTo(endpoint)
               .disableRetry()
               .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, (int) CONNECT_LIMIT.toMillis())
               .keepAliveTime(PING_INTERVAL.toMillis(), TimeUnit.MILLISECONDS)
@@ -82,6 +82,12 @@ final class Endpoints implements AutoCloseable {
             ? null
             : timer.scheduleWithFixedDelay(
                 certificates::renew, RENEWAL_MILLIS, RENEWAL_MILLIS, TimeUnit.MILLISECONDS);
+  }
+
+  @SuppressWarnings("deprecation") // the alternative is to register the resolver for the whole JVM
+  private static NettyChannelBuilder channelTo(Endpoint endpoint) {
+    return NettyChannelBuilder.forTarget("dns:///" + endpoint.address)
+        .nameResolverFactory(EndpointResolver.factory(endpoint.address));
   }
 
   private static Endpoint parsed(String endpoint, boolean isEncryptedWithoutScheme) {

@@ -3,6 +3,7 @@ package io.kvorum.ctl;
 import io.grpc.util.AdvancedTlsX509KeyManager;
 import io.grpc.util.AdvancedTlsX509TrustManager;
 import io.grpc.util.AdvancedTlsX509TrustManager.Verification;
+import io.kvorum.client.tls.HostnameTrustManager;
 import io.kvorum.client.tls.Pem;
 import java.io.IOException;
 import java.io.InputStream;
@@ -49,7 +50,7 @@ final class MetricsPage {
               .setVerification(
                   tls.trustsAnyServer()
                       ? Verification.INSECURELY_SKIP_ALL_VERIFICATION
-                      : Verification.CERTIFICATE_AND_HOST_NAME_VERIFICATION)
+                      : Verification.CERTIFICATE_ONLY_VERIFICATION)
               .build();
       if (tls.authorities().isPresent()) {
         servers.updateTrustCredentials(certificates(tls.authorities().get()));
@@ -63,9 +64,10 @@ final class MetricsPage {
             Pem.privateKey(Files.readAllBytes(tls.key().get())));
       }
       SSLContext context = SSLContext.getInstance("TLS");
-      context.init(new KeyManager[] {own}, new TrustManager[] {servers}, null);
+      TrustManager trust = tls.trustsAnyServer() ? servers : new HostnameTrustManager(servers);
+      context.init(new KeyManager[] {own}, new TrustManager[] {trust}, null);
       connection.setSSLSocketFactory(context.getSocketFactory());
-      connection.setHostnameVerifier((_, _) -> true); // `servers` checks the name
+      connection.setHostnameVerifier((_, _) -> true); // `trust` checks the name
     } catch (GeneralSecurityException e) {
       throw new IOException(e);
     }

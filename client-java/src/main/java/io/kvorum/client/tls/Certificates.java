@@ -77,7 +77,7 @@ public final class Certificates {
               .setVerification(
                   settings.trustsAnyServer()
                       ? Verification.INSECURELY_SKIP_ALL_VERIFICATION
-                      : Verification.CERTIFICATE_AND_HOST_NAME_VERIFICATION)
+                      : Verification.CERTIFICATE_ONLY_VERIFICATION)
               .build();
       if (settings.authorities().isEmpty() && !settings.trustsAnyServer()) {
         authorities.useSystemDefaultTrustCerts();
@@ -87,7 +87,8 @@ public final class Certificates {
       use(inUse);
       context =
           GrpcSslContexts.forClient()
-              .trustManager(authorities)
+              .trustManager(
+                  settings.trustsAnyServer() ? authorities : new HostnameTrustManager(authorities))
               .keyManager(own)
               .sessionTimeout(SESSION_SECONDS)
               .build();

@@ -107,14 +107,16 @@ public record ListenUrl(Scheme scheme, String host, int port, String text)
     }
     String authority = uri.getRawAuthority();
     int colon = authority == null ? -1 : authority.lastIndexOf(':');
-    if (authority == null || colon <= 0 || authority.endsWith("]")) {
+    int start = authority == null ? 0 : authority.lastIndexOf('@') + 1;
+    if (authority == null || colon <= start || authority.endsWith("]")) {
       throw new BadUrl("URL address does not have the form \"host:port\": " + text);
     }
     if (uri.getRawPath() != null && !uri.getRawPath().isEmpty()) {
       throw new BadUrl("URL must not contain a path: " + text);
     }
-    String host = authority.substring(0, colon);
-    String bareHost = host.startsWith("[") ? host.substring(1, host.length() - 1) : host;
+    String host = authority.substring(start, colon);
+    String bareHost =
+        host.startsWith("[") ? host.substring(1, host.length() - 1).replace("%25", "%") : host;
     return new ListenUrl(scheme, bareHost, port(authority.substring(colon + 1), text), text);
   }
 

@@ -1,5 +1,6 @@
 package io.kvorum.server.tls;
 
+import io.kvorum.client.tls.HostnameTrustManager;
 import java.net.InetAddress;
 import java.security.cert.CertificateParsingException;
 import java.security.cert.X509Certificate;
@@ -23,7 +24,6 @@ public record CertificateNames(
     Optional<String> commonName, List<String> hosts, List<InetAddress> addresses) {
   private static final int DNS_NAME = 2;
   private static final int IP_ADDRESS = 7;
-  private static final String WILDCARD = "*.";
 
   public CertificateNames {
     hosts = List.copyOf(hosts);
@@ -90,10 +90,7 @@ public record CertificateNames(
     if (address.isPresent()) {
       return addresses.contains(address.get());
     }
-    String name = host.toLowerCase(Locale.ROOT);
-    int firstDot = name.indexOf('.');
-    return hosts.contains(name)
-        || (firstDot > 0 && hosts.contains(WILDCARD + name.substring(firstDot + 1)));
+    return hosts.stream().anyMatch(name -> HostnameTrustManager.matchesName(host, name));
   }
 
   private static Optional<InetAddress> literal(String host) {

@@ -1,6 +1,7 @@
 package io.kvorum.server.tls;
 
 import com.google.protobuf.ByteString;
+import io.kvorum.client.tls.HostnameTrustManager;
 import io.kvorum.client.tls.Pem;
 import io.kvorum.server.config.MemberConfig.TlsConfig;
 import io.kvorum.server.config.MemberConfig.TlsConfig.KeyPair;
@@ -183,6 +184,7 @@ final class Credentials {
   private SslContext contextOf(Identity identity, List<String> protocols) throws IOException {
     return build(
         SslContextBuilder.forServer(identity.key(), identity.chain())
+            .trustManager(rule)
             .clientAuth(config.trust().isDemanded() ? ClientAuth.REQUIRE : ClientAuth.NONE)
             .applicationProtocolConfig(
                 new ApplicationProtocolConfig(
@@ -195,9 +197,15 @@ final class Credentials {
   private SslContext dialler() throws IOException {
     SslContextBuilder builder =
         SslContextBuilder.forClient()
-            .endpointIdentificationAlgorithm(config.selfSigned().isPresent() ? null : "HTTPS");
+            .endpointIdentificationAlgorithm(null)
+            .trustManager(serverTrust());
     presentedWhenDialling.ifPresent(own -> builder.keyManager(own.key(), own.chain()));
     return build(builder);
+  }
+
+  /// Verifies the servers that this member connects to, including their hostnames.
+  private TrustManager serverTrust() {
+    return config.selfSigned().isPresent() ? rule : new HostnameTrustManager(rule);
   }
 
   private SslContext build(SslContextBuilder builder) throws IOException {
@@ -206,7 +214,6 @@ final class Credentials {
         .sslProvider(
             OpenSsl.isAvailable() && !isOnP521() ? SslProvider.OPENSSL_REFCNT : SslProvider.JDK)
         .keyStoreType(KEY_STORE)
-        .trustManager(rule)
         .protocols(protocols.versions());
     if (!protocols.cipherSuites().isEmpty()) {
       List<String> suites = new ArrayList<>(TLS_1_3_SUITES);
@@ -259,7 +266,7 @@ final class Credentials {
       }
       keys.init(store, NO_PASSWORD);
       SSLContext context = SSLContext.getInstance("TLS");
-      context.init(keys.getKeyManagers(), new TrustManager[] {rule}, null);
+      context.init(keys.getKeyManagers(), new TrustManager[] {serverTrust()}, null);
       return context;
     } catch (GeneralSecurityException e) {
       throw new IOException("cannot use the certificates", e);

@@ -38,7 +38,6 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
-import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSocket;
 import org.slf4j.Logger;
@@ -158,11 +157,6 @@ public final class Tls implements AutoCloseable {
                 .diallingSockets()
                 .getSocketFactory()
                 .createSocket(new ChannelSocket(channel), host, 0, true);
-    if (config.selfSigned().isEmpty()) {
-      SSLParameters parameters = socket.getSSLParameters();
-      parameters.setEndpointIdentificationAlgorithm("HTTPS");
-      socket.setSSLParameters(parameters);
-    }
     socket.startHandshake();
     return socket;
   }

@@ -32,6 +32,12 @@ class ListenUrlTest {
     assertThat(ListenUrl.of("unix://localhost:20000").host()).isEqualTo("localhost:20000");
   }
 
+  @Test
+  void userInfoAndEscapedZone_parsed_areNotPartOfTheHost() throws Exception {
+    assertThat(ListenUrl.of("http://user:secret@app_etcd_1:2379").host()).isEqualTo("app_etcd_1");
+    assertThat(ListenUrl.of("http://[fe80::1%25eth0]:2379").host()).isEqualTo("fe80::1%eth0");
+  }
+
   @ParameterizedTest
   @CsvSource({
     "http://127.0.0.1:2379, 127.0.0.1:2379",

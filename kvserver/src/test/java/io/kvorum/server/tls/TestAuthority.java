@@ -11,9 +11,13 @@ import java.security.spec.ECGenParameterSpec;
 import java.util.Date;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 import org.bouncycastle.asn1.x500.X500Name;
 import org.bouncycastle.asn1.x509.CRLReason;
+import org.bouncycastle.asn1.x509.Extension;
+import org.bouncycastle.asn1.x509.GeneralName;
+import org.bouncycastle.asn1.x509.GeneralNames;
 import org.bouncycastle.cert.X509v2CRLBuilder;
 import org.bouncycastle.operator.ContentSigner;
 import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
@@ -79,14 +83,22 @@ public final class TestAuthority {
             .subject("CN=" + commonName)
             .addExtendedKeyUsageServerAuth()
             .addExtendedKeyUsageClientAuth();
-    for (String host : hosts) {
-      try {
-        builder.addSanIpAddress(InetAddress.ofLiteral(host));
-      } catch (IllegalArgumentException _) {
-        builder.addSanDnsName(host);
-      }
+    if (hosts.length > 0) {
+      // The builder's own methods reject names with underscores.
+      GeneralName[] names =
+          Stream.of(hosts).map(TestAuthority::alternativeName).toArray(GeneralName[]::new);
+      builder.addExtensionOctetString(
+          Extension.subjectAlternativeName.getId(), false, new GeneralNames(names).getEncoded());
     }
     return builder.buildIssuedBy(root);
+  }
+
+  private static GeneralName alternativeName(String host) {
+    try {
+      return new GeneralName(GeneralName.iPAddress, InetAddress.ofLiteral(host).getHostAddress());
+    } catch (IllegalArgumentException _) {
+      return new GeneralName(GeneralName.dNSName, host);
+    }
   }
 
   /// Returns the settings of a client that presents a certificate, and trusts this authority.

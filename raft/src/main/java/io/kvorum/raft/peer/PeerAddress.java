@@ -49,15 +49,23 @@ public record PeerAddress(SocketAddress socket, Traffic traffic) {
     }
   }
 
+  /// Splits the authority by hand: [URI#getHost] is null for names that RFC 2396 does not allow but
+  /// resolvers do, such as those with underscores.
   private static Optional<PeerAddress> network(String url, Traffic traffic) {
-    URI uri = URI.create(url);
-    String host = uri.getHost();
-    if (host == null || uri.getPort() < 0) {
+    String authority = URI.create(url).getRawAuthority();
+    if (authority == null) {
       return Optional.empty();
     }
-    String bare = host.startsWith("[") ? host.substring(1, host.length() - 1) : host;
-    return Optional.of(
-        new PeerAddress(InetSocketAddress.createUnresolved(bare, uri.getPort()), traffic));
+    int start = authority.lastIndexOf('@') + 1;
+    int colon = authority.lastIndexOf(':');
+    if (colon <= start) {
+      return Optional.empty();
+    }
+    String host = authority.substring(start, colon);
+    String bare =
+        host.startsWith("[") ? host.substring(1, host.length() - 1).replace("%25", "%") : host;
+    int port = Integer.parseInt(authority.substring(colon + 1));
+    return Optional.of(new PeerAddress(InetSocketAddress.createUnresolved(bare, port), traffic));
   }
 
   private static Optional<PeerAddress> socketFile(String path, Traffic traffic) {

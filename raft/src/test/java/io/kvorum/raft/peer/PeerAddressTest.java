@@ -40,6 +40,21 @@ class PeerAddressTest {
   }
 
   @ParameterizedTest
+  @ValueSource(strings = {"app_etcd_1", "etcd.1net", "etcd-.local", "etcd.local."})
+  void hostThatGoAccepts_parsed_isKept(String host) {
+    PeerAddress expected = PeerAddress.plain(InetSocketAddress.createUnresolved(host, 2380));
+
+    assertThat(PeerAddress.parse("http://" + host + ":2380")).contains(expected);
+    assertThat(PeerAddress.parse("http://user:secret@" + host + ":2380")).contains(expected);
+  }
+
+  @Test
+  void escapedZone_parsed_isUnescaped() {
+    assertThat(PeerAddress.parse("http://[fe80::1%25eth0]:2380"))
+        .contains(PeerAddress.plain(InetSocketAddress.createUnresolved("fe80::1%eth0", 2380)));
+  }
+
+  @ParameterizedTest
   @ValueSource(strings = {"", "a:2380", "http://a", "http://:2380", "ftp://a:21", "http://a b:1"})
   void otherTexts_parsed_areNoAddresses(String text) {
     assertThat(PeerAddress.parse(text)).isEmpty();

@@ -1,0 +1,109 @@
+package io.kvorum.client;
+
+import io.grpc.EquivalentAddressGroup;
+import io.grpc.NameResolver;
+import io.grpc.ProxiedSocketAddress;
+import io.grpc.Status;
+import io.grpc.StatusOr;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.URI;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/// Resolves the host of one endpoint. It replaces gRPC's DNS resolver, which rejects names that
+/// `java.net.URI` cannot parse, such as those with underscores, and keeps a stale address for 30 s.
+///
+/// gRPC calls it in the channel's synchronization context. Lookups run on the offload executor.
+final class EndpointResolver extends NameResolver {
+  private final String authority;
+  private final InetSocketAddress unresolved;
+  private final Args args;
+  private @Nullable Listener2 listener; // null unless started
+  private boolean isResolving;
+
+  private EndpointResolver(String authority, InetSocketAddress unresolved, Args args) {
+    this.authority = authority;
+    this.unresolved = unresolved;
+    this.args = args;
+  }
+
+  /// Returns a factory that resolves `authority`, a `host:port`, whatever the channel's target is.
+  static NameResolver.Factory factory(String authority) {
+    int colon = authority.lastIndexOf(':');
+    InetSocketAddress unresolved =
+        InetSocketAddress.createUnresolved(
+            authority.substring(0, colon), Integer.parseInt(authority.substring(colon + 1)));
+    return new NameResolver.Factory() {
+      @Override
+      public NameResolver newNameResolver(URI target, Args args) {
+        return new EndpointResolver(authority, unresolved, args);
+      }
+
+      @Override
+      public String getDefaultScheme() {
+        return "dns";
+      }
+    };
+  }
+
+  @Override
+  public String getServiceAuthority() {
+    return authority;
+  }
+
+  @Override
+  public void start(Listener2 listener) {
+    this.listener = listener;
+    refresh();
+  }
+
+  @Override
+  public void refresh() {
+    if (listener != null && !isResolving) {
+      isResolving = true;
+      Objects.requireNonNull(args.getOffloadExecutor())
+          .execute(
+              () -> {
+                StatusOr<List<EquivalentAddressGroup>> addresses = lookUp();
+                args.getSynchronizationContext().execute(() -> publish(addresses));
+              });
+    }
+  }
+
+  private StatusOr<List<EquivalentAddressGroup>> lookUp() {
+    try {
+      ProxiedSocketAddress proxied = args.getProxyDetector().proxyFor(unresolved);
+      if (proxied != null) {
+        return StatusOr.fromValue(List.of(new EquivalentAddressGroup(proxied)));
+      }
+      List<EquivalentAddressGroup> addresses = new ArrayList<>();
+      for (InetAddress address : InetAddress.getAllByName(unresolved.getHostString())) {
+        addresses.add(
+            new EquivalentAddressGroup(new InetSocketAddress(address, unresolved.getPort())));
+      }
+      return StatusOr.fromValue(addresses);
+    } catch (IOException | RuntimeException e) {
+      return StatusOr.fromStatus(
+          Status.UNAVAILABLE
+              .withDescription("Unable to resolve host " + unresolved.getHostString())
+              .withCause(e));
+    }
+  }
+
+  private void publish(StatusOr<List<EquivalentAddressGroup>> addresses) {
+    isResolving = false;
+    if (listener != null) {
+      // After a failure, the channel calls refresh() with a backoff.
+      listener.onResult(ResolutionResult.newBuilder().setAddressesOrError(addresses).build());
+    }
+  }
+
+  @Override
+  public void shutdown() {
+    listener = null;
+  }
+}
