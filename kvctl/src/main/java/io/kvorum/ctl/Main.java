@@ -22,6 +22,7 @@ public final class Main {
   private Main() {}
 
   public static void main(String[] arguments) {
+    DnsCache.disable();
     Interruption interruption = new Interruption();
     interruption.exit(run(RawWords.of(arguments), interruption));
   }

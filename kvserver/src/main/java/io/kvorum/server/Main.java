@@ -1,5 +1,6 @@
 package io.kvorum.server;
 
+import io.kvorum.ctl.DnsCache;
 import io.kvorum.mvcc.rocks.NativeLibrary;
 import io.kvorum.server.config.CommandLine;
 import io.kvorum.server.config.MemberConfig;
@@ -32,6 +33,7 @@ public final class Main {
   private Main() {}
 
   public static void main(String[] arguments) {
+    DnsCache.disable();
     switch (ServerFlags.parse(List.of(arguments), System.getenv(), ServerFlags::defaultHost)) {
       case CommandLine.Print(var out, var err, var status) -> {
         System.out.print(out);
