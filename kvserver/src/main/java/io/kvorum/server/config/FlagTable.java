@@ -49,7 +49,7 @@ final class FlagTable {
       max-txn-ops                     | uint     | 128                   | How many operations a list of a transaction may have.
       max-request-bytes               | uint     | 1572864               | The size of the largest request. Above 10 MiB there is a warning.
       max-concurrent-streams          | uint32   | 4294967295            | How many calls may be open on one connection.
-      grpc-keepalive-min-time         | duration | 5s                    | Clients that ping more often than this are disconnected.
+      grpc-keepalive-min-time         | duration | 5s                    | Clients without TLS that ping more often than this are disconnected.
       grpc-keepalive-interval         | duration | 2h0m0s                | After this time, the member pings an idle client. 0 means never.
       grpc-keepalive-timeout          | duration | 20s                   | How long a client may take to answer a ping. 0 means that there are no pings.
       socket-reuse-port               | bool     | false                 | Set `SO_REUSEPORT` for all listeners.

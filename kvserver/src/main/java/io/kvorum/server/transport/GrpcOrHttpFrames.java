@@ -80,6 +80,16 @@ final class GrpcOrHttpFrames extends Http2FrameListenerDecorator {
     super.onSettingsRead(context, settings);
   }
 
+  /// Hides pings on TLS connections from grpc-java's keepalive enforcement. etcd does not enforce
+  /// its policy there, and clients rely on that. The decoder has already sent the acknowledgment,
+  /// and grpc-java closes a connection on which too many of them are unread.
+  @Override
+  public void onPingRead(ChannelHandlerContext context, long data) throws Http2Exception {
+    if (http.tls().isEmpty()) {
+      super.onPingRead(context, data);
+    }
+  }
+
   @Override
   public void onHeadersRead(
       ChannelHandlerContext context,

@@ -120,6 +120,17 @@ class EncryptedPortTest {
   }
 
   @Test
+  void frequentPings_withoutCalls_areAllAcknowledged() throws Exception {
+    try (RawHttp2 client = new RawHttp2(connect(authority.contextOf("client"))).greet()) {
+      for (int i = 0; i < 20; i++) {
+        client.ping(1);
+
+        assertThat(client.readUntil(RawHttp2.PING).flags()).isEqualTo(1);
+      }
+    }
+  }
+
+  @Test
   void plainHttp_sent_isToldToUseTls() throws Exception {
     assertThat(port.exchange(GET))
         .startsWith("HTTP/1.1 400 ")

@@ -55,7 +55,11 @@ final class RawHttp2 implements AutoCloseable {
   private final DefaultHttp2HeadersDecoder decoder = new DefaultHttp2HeadersDecoder();
 
   RawHttp2(InetSocketAddress address) throws IOException {
-    socket = new Socket(address.getAddress(), address.getPort());
+    this(new Socket(address.getAddress(), address.getPort()));
+  }
+
+  RawHttp2(Socket socket) throws IOException {
+    this.socket = socket;
     socket.setSoTimeout(READ_LIMIT_MILLIS);
     out = socket.getOutputStream();
     in = new DataInputStream(socket.getInputStream());
