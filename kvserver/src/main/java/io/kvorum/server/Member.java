@@ -8,6 +8,7 @@ import io.kvorum.server.config.MemberConfig.Discovery;
 import io.kvorum.server.data.DataFailure;
 import io.kvorum.server.data.MemberFiles;
 import io.kvorum.server.discovery.Promotion;
+import io.kvorum.server.logging.StartupWait;
 import io.kvorum.server.observe.ServerMetrics;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -113,7 +114,7 @@ public final class Member implements AutoCloseable {
   }
 
   private MemberFiles openFiles() throws StartFailure {
-    try {
+    try (var _ = StartupWait.begin("the data directory to be opened or bootstrapped")) {
       return MemberFiles.open(config, logOptions());
     } catch (DataFailure e) {
       throw new StartFailure(e);
@@ -136,7 +137,9 @@ public final class Member implements AutoCloseable {
     lifetime.add(cluster);
     lifetime.add(clients);
     lifetime.add(this::stepBack);
-    replica.awaitCommitted();
+    try (var _ = StartupWait.begin("the log to be replayed")) {
+      replica.awaitCommitted();
+    }
     replica.open(cluster.answers());
     threads.every(TICK_MILLIS, this::tick);
   }
@@ -169,7 +172,7 @@ public final class Member implements AutoCloseable {
             (task, delay) -> {
               var _ = threads.clock().schedule(task, delay.toNanos(), TimeUnit.NANOSECONDS);
             });
-    try {
+    try (var _ = StartupWait.begin("a leader, and for this member to catch up with it")) {
       lifetime.orFailure(announcement.make()).get();
     } catch (ExecutionException e) {
       throw new StartFailure(e);

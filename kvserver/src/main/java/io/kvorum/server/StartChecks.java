@@ -4,6 +4,7 @@ import io.kvorum.raft.membership.MemberId;
 import io.kvorum.server.cluster.RemoteCluster;
 import io.kvorum.server.config.MemberConfig;
 import io.kvorum.server.corruption.PeerHashes;
+import io.kvorum.server.logging.StartupWait;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.ExecutionException;
@@ -68,7 +69,7 @@ final class StartChecks {
         || replica.files().isFirstBoot()) {
       return;
     }
-    try {
+    try (var _ = StartupWait.begin("the peers' hashes for the initial corruption check")) {
       awaitConnections();
       log.atInfo()
           .addKeyValue("local-member-id", replica.self())

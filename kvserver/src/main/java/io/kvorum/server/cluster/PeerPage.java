@@ -3,6 +3,7 @@ package io.kvorum.server.cluster;
 import io.kvorum.raft.peer.PeerAddress;
 import io.kvorum.server.config.MemberConfig.TlsConfig;
 import io.kvorum.server.tls.Tls;
+import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -30,8 +31,12 @@ record PeerPage(int status, Map<String, String> headers, String body) {
   private static final Logger log = LoggerFactory.getLogger(PeerPage.class);
 
   /// The first TLS handshake of a process can take seconds on a busy machine. A member must not
-  /// miss the answer, because it may forbid the start.
+  /// miss the answer, because it may forbid the start. This allowance covers the work before the
+  /// ClientHello and after the peer's first byte, not the wait for a peer that stays silent.
   private static final Duration FIRST_HANDSHAKE = Duration.ofSeconds(10);
+
+  /// Extra time for a peer to sign its response to the ClientHello.
+  private static final Duration SERVER_HELLO = Duration.ofSeconds(1);
 
   private static final String END_OF_HEADERS = "\r\n\r\n";
 
@@ -52,6 +57,7 @@ record PeerPage(int status, Map<String, String> headers, String body) {
     boolean isEncrypted = address.get().traffic() == PeerAddress.Traffic.ENCRYPTED;
     CompletableFuture<Void> connection = new CompletableFuture<>();
     CompletableFuture<PeerPage> page = new CompletableFuture<>();
+    HandshakeProgress progress = new HandshakeProgress();
     Thread asking =
         Thread.ofVirtual()
             .name("peer-page")
@@ -62,7 +68,7 @@ record PeerPage(int status, Map<String, String> headers, String body) {
                     connection.complete(null);
                     page.complete(
                         isEncrypted
-                            ? read(channel, path, address.get(), tls)
+                            ? read(channel, path, address.get(), tls, progress)
                             : read(channel, path));
                   } catch (IOException | RuntimeException e) {
                     connection.completeExceptionally(e);
@@ -71,6 +77,10 @@ record PeerPage(int status, Map<String, String> headers, String body) {
                 });
     try {
       var _ = connection.get(patience.toMillis(), TimeUnit.MILLISECONDS);
+      if (isEncrypted) {
+        await(progress.helloSent, page, FIRST_HANDSHAKE);
+        await(progress.peerResponded, page, patience.plus(SERVER_HELLO));
+      }
       Duration rest = isEncrypted ? patience.plus(FIRST_HANDSHAKE) : patience;
       return Optional.of(page.get(rest.toMillis(), TimeUnit.MILLISECONDS));
     } catch (ExecutionException e) {
@@ -91,13 +101,44 @@ record PeerPage(int status, Map<String, String> headers, String body) {
     }
   }
 
+  /// Waits until the request has reached `stage` or has ended.
+  private static void await(
+      CompletableFuture<Void> stage, CompletableFuture<PeerPage> page, Duration timeout)
+      throws ExecutionException, InterruptedException, TimeoutException {
+    var _ = CompletableFuture.anyOf(stage, page).get(timeout.toMillis(), TimeUnit.MILLISECONDS);
+  }
+
+  /// Tells from the reads of a TLS handshake which side it is waiting for.
+  private static final class HandshakeProgress {
+    final CompletableFuture<Void> helloSent = new CompletableFuture<>();
+    final CompletableFuture<Void> peerResponded = new CompletableFuture<>();
+
+    InputStream observe(InputStream input) {
+      return new FilterInputStream(input) {
+        @Override
+        public int read(byte[] buffer, int offset, int length) throws IOException {
+          helloSent.complete(null);
+          int count = super.read(buffer, offset, length);
+          peerResponded.complete(null);
+          return count;
+        }
+      };
+    }
+  }
+
   private static PeerPage read(SocketChannel channel, String path) throws IOException {
     return read(path, Channels.newInputStream(channel), Channels.newOutputStream(channel));
   }
 
   private static PeerPage read(
-      SocketChannel channel, String path, PeerAddress address, TlsConfig tls) throws IOException {
-    Socket encrypted = Tls.encrypt(tls, channel, address.host());
+      SocketChannel channel,
+      String path,
+      PeerAddress address,
+      TlsConfig tls,
+      HandshakeProgress progress)
+      throws IOException {
+    InputStream input = progress.observe(Channels.newInputStream(channel));
+    Socket encrypted = Tls.encrypt(tls, channel, input, address.host());
     return read(path, encrypted.getInputStream(), encrypted.getOutputStream());
   }
 

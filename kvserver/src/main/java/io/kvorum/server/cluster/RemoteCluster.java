@@ -4,11 +4,20 @@ import io.kvorum.proto.storage.Member;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.server.config.InitialCluster;
 import io.kvorum.server.config.MemberConfig.TlsConfig;
+import io.kvorum.server.logging.StartupWait;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletionService;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorCompletionService;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
@@ -17,6 +26,7 @@ import java.util.stream.Collectors;
 public final class RemoteCluster {
   private static final Duration QUICK = Duration.ofSeconds(1);
   private static final Duration PATIENT = Duration.ofSeconds(10);
+  private static final Duration HEDGING_DELAY = Duration.ofMillis(250);
   private static final String MEMBERS = "/members";
   private static final String VERSION = "/version";
   private static final String CLUSTER_ID = "x-etcd-cluster-id";
@@ -83,7 +93,8 @@ public final class RemoteCluster {
   /// @param tls the settings for connections between members
   public static Optional<String> twinOf(
       MemberId self, long clusterId, List<String> ownUrls, TlsConfig tls) {
-    return ownUrls.stream().filter(url -> isAnswered(url, self, clusterId, tls)).findFirst();
+    return firstResponse(
+        ownUrls, url -> Optional.of(url).filter(_ -> isAnswered(url, self, clusterId, tls)));
   }
 
   private static boolean isAnswered(String url, MemberId self, long clusterId, TlsConfig tls) {
@@ -94,12 +105,12 @@ public final class RemoteCluster {
         .isPresent();
   }
 
-  /// Asks one peer after the other for the members of the cluster, until one answers.
+  /// Asks the peers for the members of the cluster, until one answers.
   public Optional<Known> ask() {
     return ask(PATIENT);
   }
 
-  /// Asks one peer after the other for the version of the cluster, until one answers.
+  /// Asks the peers for the version of the cluster, until one answers.
   public Optional<ReachedVersion> reached() {
     return first(PATIENT, VERSION, RemoteCluster::readVersion);
   }
@@ -111,9 +122,41 @@ public final class RemoteCluster {
   /// Returns the first usable answer that a peer gives at `path`.
   private <T> Optional<T> first(
       Duration patience, String path, Function<PeerPage, Optional<T>> read) {
-    return peers.stream()
-        .flatMap(url -> PeerPage.get(url, path, patience, tls).flatMap(read).stream())
-        .findFirst();
+    return firstResponse(peers, url -> PeerPage.get(url, path, patience, tls).flatMap(read));
+  }
+
+  /// Sends hedged requests and returns the first usable response. The next URL is tried as soon as
+  /// a request fails or [#HEDGING_DELAY] passes, so that a silent peer does not hold up the rest.
+  private static <T> Optional<T> firstResponse(
+      List<String> urls, Function<String, Optional<T>> request) {
+    ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
+    CompletionService<Optional<T>> responses = new ExecutorCompletionService<>(threads);
+    Iterator<String> remaining = urls.iterator();
+    int inFlight = 0;
+    try (var _ = StartupWait.begin("a response from " + String.join(" or ", urls))) {
+      while (remaining.hasNext() || inFlight > 0) {
+        if (remaining.hasNext()) {
+          String url = remaining.next();
+          var _ = responses.submit(() -> request.apply(url));
+          inFlight++;
+        }
+        Future<Optional<T>> done = responses.poll(HEDGING_DELAY.toMillis(), TimeUnit.MILLISECONDS);
+        if (done != null) {
+          inFlight--;
+          Optional<T> response = done.get();
+          if (response.isPresent()) {
+            return response;
+          }
+        }
+      }
+    } catch (ExecutionException e) {
+      throw new IllegalStateException("a request to a peer failed unexpectedly", e);
+    } catch (InterruptedException _) {
+      Thread.currentThread().interrupt();
+    } finally {
+      threads.shutdownNow();
+    }
+    return Optional.empty();
   }
 
   /// Returns empty for an answer that this program does not understand.

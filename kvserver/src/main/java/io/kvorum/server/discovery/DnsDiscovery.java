@@ -7,6 +7,7 @@ import io.kvorum.server.config.ListenUrl.Scheme;
 import io.kvorum.server.config.MemberConfig.Discovery;
 import io.kvorum.server.config.MemberConfig.Identity;
 import io.kvorum.server.config.Words;
+import io.kvorum.server.logging.StartupWait;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -58,7 +59,9 @@ public final class DnsDiscovery {
   ///
   /// @throws DiscoveryFailure if they name no member, or not this one
   public static InitialCluster find(Identity identity, Discovery.Dns dns) throws DiscoveryFailure {
-    return find(identity, dns, SrvRecord::lookUp);
+    try (var _ = StartupWait.begin("the DNS SRV records of " + dns.domain())) {
+      return find(identity, dns, SrvRecord::lookUp);
+    }
   }
 
   static InitialCluster find(Identity identity, Discovery.Dns dns, Records records)

@@ -11,6 +11,7 @@ import io.kvorum.server.cluster.RemoteCluster;
 import io.kvorum.server.config.MemberConfig.Discovery;
 import io.kvorum.server.config.MemberConfig.Identity;
 import io.kvorum.server.config.MemberConfig.TlsConfig;
+import io.kvorum.server.logging.StartupWait;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -51,7 +52,8 @@ public final class JoinRequest {
   /// @throws DiscoveryFailure if the cluster refuses it for good
   public static Admitted seek(Identity identity, Discovery.Join join, TlsConfig tls)
       throws DiscoveryFailure {
-    try (Client client = ClusterClient.of(join.cluster())) {
+    try (var _ = StartupWait.begin("the cluster to add this member");
+        Client client = ClusterClient.of(join.cluster())) {
       return new JoinRequest(MemberIds.texts(identity.advertised().peerUrls()), tls, client).seek();
     }
   }

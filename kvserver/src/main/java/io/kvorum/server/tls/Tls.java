@@ -149,14 +149,16 @@ public final class Tls implements AutoCloseable {
   /// Encrypts a connection that a member has opened with a blocking channel, for a few questions to
   /// another member. The other end must have a certificate for `host`. Closing the channel ends the
   /// connection.
-  public static Socket encrypt(TlsConfig config, SocketChannel channel, String host)
-      throws IOException {
+  ///
+  /// @param input reads from the channel
+  public static Socket encrypt(
+      TlsConfig config, SocketChannel channel, InputStream input, String host) throws IOException {
     SSLSocket socket =
         (SSLSocket)
             credentials(Side.PEER, config)
                 .diallingSockets()
                 .getSocketFactory()
-                .createSocket(new ChannelSocket(channel), host, 0, true);
+                .createSocket(new ChannelSocket(channel, input), host, 0, true);
     socket.startHandshake();
     return socket;
   }
@@ -165,14 +167,16 @@ public final class Tls implements AutoCloseable {
   /// socket of their own.
   private static final class ChannelSocket extends Socket {
     private final SocketChannel channel;
+    private final InputStream input;
 
-    ChannelSocket(SocketChannel channel) {
+    ChannelSocket(SocketChannel channel, InputStream input) {
       this.channel = channel;
+      this.input = input;
     }
 
     @Override
     public InputStream getInputStream() {
-      return Channels.newInputStream(channel);
+      return input;
     }
 
     @Override

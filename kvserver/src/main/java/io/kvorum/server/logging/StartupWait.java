@@ -1,0 +1,43 @@
+package io.kvorum.server.logging;
+
+import java.time.Duration;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// Logs what a startup step is waiting for once it has taken two seconds, and periodically after
+/// that. Wrap the step in a try-with-resources statement.
+public final class StartupWait implements AutoCloseable {
+  private static final Logger log = LoggerFactory.getLogger(StartupWait.class);
+  private static final Duration THRESHOLD = Duration.ofSeconds(2);
+  private static final Duration INTERVAL = Duration.ofSeconds(30);
+
+  private final Thread reporter;
+
+  private StartupWait(Thread reporter) {
+    this.reporter = reporter;
+  }
+
+  /// Begins a wait.
+  ///
+  /// @param subject completes the phrase "waiting for"
+  public static StartupWait begin(String subject) {
+    return new StartupWait(Thread.ofVirtual().name("startup-wait").start(() -> report(subject)));
+  }
+
+  private static void report(String subject) {
+    try {
+      Thread.sleep(THRESHOLD);
+      while (true) {
+        log.atInfo().addKeyValue("waiting-for", subject).log("startup is waiting");
+        Thread.sleep(INTERVAL);
+      }
+    } catch (InterruptedException _) {
+      // The step has finished.
+    }
+  }
+
+  @Override
+  public void close() {
+    reporter.interrupt();
+  }
+}
