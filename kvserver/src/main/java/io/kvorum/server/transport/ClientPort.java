@@ -55,7 +55,8 @@ public final class ClientPort implements AutoCloseable {
     this.gate = new ConnectionGate(budget, limits.greeting());
   }
 
-  /// Listens on all points, or on none if one of them fails.
+  /// Listens on all points, or on none if one of them fails. Two points that differ only in whether
+  /// they use TLS share one socket.
   ///
   /// @param tls encrypts the connections of all listen points whose URLs ask for it; must not be
   ///   empty if there are any
@@ -66,7 +67,10 @@ public final class ClientPort implements AutoCloseable {
     ClientPort port = new ClientPort(limits, loops, tls);
     try {
       for (ListenPoint point : points) {
-        port.listen(point);
+        boolean isShared = points.stream().anyMatch(point::sharesSocketWith);
+        if (!isShared || point.url().scheme().isEncrypted()) {
+          port.listen(point, isShared);
+        }
       }
     } catch (PortFailure failure) {
       port.servers.forEach(Server::shutdownNow);
@@ -75,7 +79,7 @@ public final class ClientPort implements AutoCloseable {
     return port;
   }
 
-  private void listen(ListenPoint point) throws PortFailure {
+  private void listen(ListenPoint point, boolean isTlsOptional) throws PortFailure {
     Http1OrHttp2 protocols =
         new Http1OrHttp2(
             gate,
@@ -86,7 +90,8 @@ public final class ClientPort implements AutoCloseable {
                 owed,
                 point.url().scheme().isEncrypted()
                     ? Optional.of(tls.orElseThrow())
-                    : Optional.empty()));
+                    : Optional.empty()),
+            isTlsOptional);
     NettyServerBuilder builder =
         NettyServerBuilder.forAddress(
                 point.address(loops), InternalNettyServerCredentials.create(protocols))
@@ -167,8 +172,8 @@ public final class ClientPort implements AutoCloseable {
     return ProtoReflectionService.newInstance();
   }
 
-  /// Returns the addresses at which clients can connect, in the order of the listen points. For
-  /// port 0, they have the port that the system has chosen.
+  /// Returns the addresses at which clients can connect, one per socket, in the order of the listen
+  /// points. For port 0, they have the port that the system has chosen.
   public List<SocketAddress> addresses() {
     List<SocketAddress> addresses = new ArrayList<>();
     servers.forEach(server -> addresses.addAll(server.getListenSockets()));

@@ -37,7 +37,9 @@ import org.slf4j.LoggerFactory;
 /// the client that both protocols are available.
 ///
 /// @param handshakes runs the signatures and certificate checks of TLS handshakes
-record Http1OrHttp2(ConnectionGate gate, FairExecutor handshakes, HttpExchange.Service http)
+/// @param isTlsOptional whether an encrypted listen point also serves plaintext connections
+record Http1OrHttp2(
+    ConnectionGate gate, FairExecutor handshakes, HttpExchange.Service http, boolean isTlsOptional)
     implements InternalProtocolNegotiator.ProtocolNegotiator {
   private static final Logger LOG = LoggerFactory.getLogger(Http1OrHttp2.class);
   private static final byte[] HTTP_2 = "PRI ".getBytes(StandardCharsets.US_ASCII);
@@ -69,6 +71,9 @@ record Http1OrHttp2(ConnectionGate gate, FairExecutor handshakes, HttpExchange.S
     /// The event of grpc-java. It comes before the first byte.
     private @Nullable ProtocolNegotiationEvent negotiationEvent;
 
+    /// Has no TLS if this connection has none.
+    private HttpExchange.Service service = http;
+
     Decision(GrpcHttp2ConnectionHandler grpc) {
       this.grpc = grpc;
     }
@@ -77,10 +82,30 @@ record Http1OrHttp2(ConnectionGate gate, FairExecutor handshakes, HttpExchange.S
     public void handlerAdded(ChannelHandlerContext context) {
       gate.admit(context.channel());
       if (http.tls().isPresent()) {
+        ChannelHandler tls = http.tls().get().accepting(handshakesOf(context.channel()));
         context
             .pipeline()
-            .addBefore(
-                context.name(), null, http.tls().get().accepting(handshakesOf(context.channel())));
+            .addBefore(context.name(), null, isTlsOptional ? new TlsDetector(tls) : tls);
+      }
+    }
+
+    /// Installs the TLS handler if the first byte begins a handshake, and otherwise steps aside.
+    /// Either way, the next handler gets the bytes that have been read.
+    private final class TlsDetector extends ByteToMessageDecoder {
+      private final ChannelHandler tls;
+
+      TlsDetector(ChannelHandler tls) {
+        this.tls = tls;
+      }
+
+      @Override
+      protected void decode(ChannelHandlerContext context, ByteBuf in, List<Object> out) {
+        if (in.getByte(in.readerIndex()) == TLS_HANDSHAKE) {
+          context.pipeline().replace(this, null, tls);
+        } else {
+          service = http.withoutTls();
+          context.pipeline().remove(this);
+        }
       }
     }
 
@@ -107,7 +132,8 @@ record Http1OrHttp2(ConnectionGate gate, FairExecutor handshakes, HttpExchange.S
 
     @Override
     protected void decode(ChannelHandlerContext context, ByteBuf in, List<Object> out) {
-      http.tls()
+      service
+          .tls()
           .flatMap(tls -> tls.commonNameOn(context.channel()))
           .ifPresent(ConnectionGate.accountOf(context.channel())::authenticate);
       int seen = Math.min(in.readableBytes(), HTTP_2.length);
@@ -127,7 +153,7 @@ record Http1OrHttp2(ConnectionGate gate, FairExecutor handshakes, HttpExchange.S
       if (event == null) {
         throw new IllegalStateException("bytes before grpc-java's negotiation event");
       }
-      grpc.decoder().frameListener(new GrpcOrHttpFrames(grpc, http, gate));
+      grpc.decoder().frameListener(new GrpcOrHttpFrames(grpc, service, gate));
       context
           .pipeline()
           .replace(this, null, InternalProtocolNegotiators.grpcNegotiationHandler(grpc));
@@ -136,7 +162,8 @@ record Http1OrHttp2(ConnectionGate gate, FairExecutor handshakes, HttpExchange.S
 
     private ProtocolNegotiationEvent withCommonName(
         ProtocolNegotiationEvent event, Channel channel) {
-      return http.tls()
+      return service
+          .tls()
           .flatMap(tls -> tls.commonNameOn(channel))
           .map(
               name ->
@@ -152,12 +179,12 @@ record Http1OrHttp2(ConnectionGate gate, FairExecutor handshakes, HttpExchange.S
       byte first = in.getByte(in.readerIndex());
       if (first < 'A' || first > 'Z') {
         in.skipBytes(in.readableBytes());
-        refuse(context, first == TLS_HANDSHAKE && http.tls().isEmpty());
+        refuse(context, first == TLS_HANDSHAKE && service.tls().isEmpty());
         return;
       }
       grpc.notifyUnused(); // grpc-java forgets the connection, which stays open
       context.pipeline().removeLast(); // its handler that buffers writes until negotiation is over
-      Http1Connection.addTo(context.pipeline(), http, gate);
+      Http1Connection.addTo(context.pipeline(), service, gate);
       context.pipeline().remove(this);
     }
 

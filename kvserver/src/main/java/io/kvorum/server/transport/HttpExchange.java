@@ -60,7 +60,11 @@ public final class HttpExchange {
   ///
   /// @param maxBodyBytes how many bytes of a request's body may wait to be read
   /// @param tls encrypts the connections; empty if they are not encrypted
-  record Service(Handler handler, int maxBodyBytes, OwedAnswers owed, Optional<Tls> tls) {}
+  record Service(Handler handler, int maxBodyBytes, OwedAnswers owed, Optional<Tls> tls) {
+    Service withoutTls() {
+      return new Service(handler, maxBodyBytes, owed, Optional.empty());
+    }
+  }
 
   /// The connection or stream that an exchange is on.
   interface Wire {

@@ -64,6 +64,15 @@ public record ListenPoint(ListenUrl url, GrpcCalls calls, HttpExchange.Handler h
     return List.copyOf(points);
   }
 
+  /// Whether `other` serves the same at the same address, one of the two with TLS and one without.
+  boolean sharesSocketWith(ListenPoint other) {
+    return url.scheme().isEncrypted() != other.url.scheme().isEncrypted()
+        && url.scheme().isSocketFile() == other.url.scheme().isSocketFile()
+        && url.address().equals(other.url.address())
+        && calls.equals(other.calls)
+        && http.equals(other.http);
+  }
+
   private static void notFound(HttpExchange exchange) {
     exchange.send(HttpAnswer.text(404, "404 page not found\n"));
   }
