@@ -82,6 +82,8 @@ class CallerMatrixTest {
   private static final String OK = "OK";
   private static final String NO_NAME = "INVALID_ARGUMENT: etcdserver: user name is empty";
   private static final String BAD_TOKEN = "UNAUTHENTICATED: etcdserver: invalid auth token";
+  private static final String OUTDATED =
+      "INVALID_ARGUMENT: etcdserver: revision of auth store is old";
   private static final String DENIED = "PERMISSION_DENIED: etcdserver: permission denied";
 
   /// The gateway accepts no certificates for users (spec/api.md §6).
@@ -115,6 +117,7 @@ class CallerMatrixTest {
     NO_CREDENTIALS,
     WRONG_TOKEN,
     EXPIRED_TOKEN,
+    OUTDATED_TOKEN,
     USER_WITHOUT_THE_RIGHT,
     USER_WITH_EXACTLY_THE_RIGHT,
     ROOT,
@@ -186,8 +189,18 @@ class CallerMatrixTest {
       return switch (caller) {
         case NO_CREDENTIALS -> isForAnybody ? answer : NO_NAME;
         case WRONG_TOKEN, EXPIRED_TOKEN -> need == Need.NOTHING ? answer : BAD_TOKEN;
+        case OUTDATED_TOKEN -> checksAuthRevision() ? OUTDATED : answer;
         case USER_WITHOUT_THE_RIGHT -> need.other.equals(need.holder) ? answer : DENIED;
         case USER_WITH_EXACTLY_THE_RIGHT, ROOT, CERTIFICATE_OF_THE_SAME_USER -> answer;
+      };
+    }
+
+    /// As in etcd, only requests for keys compare the auth revision of the token.
+    private boolean checksAuthRevision() {
+      return switch (need) {
+        case READ, WRITE, READ_AND_WRITE -> true;
+        case NO_FALSE_TOKEN -> KVGrpc.SERVICE_NAME.equals(method.getServiceName());
+        case NOTHING, USER, TO_BE_SHOWN, ROOT -> false;
       };
     }
 
@@ -345,6 +358,7 @@ class CallerMatrixTest {
       case NO_CREDENTIALS, CERTIFICATE_OF_THE_SAME_USER -> {}
       case WRONG_TOKEN -> headers.put(TOKEN, token("root", "another secret", NEVER));
       case EXPIRED_TOKEN -> headers.put(TOKEN, token("root", SECRET, LONG_AGO));
+      case OUTDATED_TOKEN -> headers.put(TOKEN, token(row.need.holder, SECRET, NEVER, 1));
       case USER_WITHOUT_THE_RIGHT -> headers.put(TOKEN, token(row.need.other, SECRET, NEVER));
       case USER_WITH_EXACTLY_THE_RIGHT -> headers.put(TOKEN, token(row.need.holder, SECRET, NEVER));
       case ROOT -> headers.put(TOKEN, token("root", SECRET, NEVER));
@@ -382,11 +396,17 @@ class CallerMatrixTest {
   /// Makes a JSON Web Token that stays valid when users or roles change.
   private static String token(String user, String secret, long expirySeconds)
       throws GeneralSecurityException {
+    return token(user, secret, expirySeconds, 1_000_000_000);
+  }
+
+  private static String token(String user, String secret, long expirySeconds, int authRevision)
+      throws GeneralSecurityException {
     String signed =
         base64("{'alg':'HS256','typ':'JWT'}")
             + "."
             + base64(
-                "{'username':'%s','revision':1000000000,'exp':%d}".formatted(user, expirySeconds));
+                "{'username':'%s','revision':%d,'exp':%d}"
+                    .formatted(user, authRevision, expirySeconds));
     Mac mac = Mac.getInstance("HmacSHA256");
     mac.init(new SecretKeySpec(secret.getBytes(UTF_8), "HmacSHA256"));
     return signed + "." + base64(mac.doFinal(signed.getBytes(UTF_8)));

@@ -34,10 +34,11 @@ public final class StreamReader {
     if (requester.isEmpty()) {
       return Optional.of(AuthRefusal.INVALID_TOKEN);
     }
-    if (requester.get() instanceof Requester.User user) {
+    Optional<AuthRefusal> refusal = refusal(state, requester.get(), range);
+    if (refusal.isEmpty() && requester.get() instanceof Requester.User user) {
       proof = Optional.of(UserProof.of(user, state));
     }
-    return refusal(state, requester.get(), range);
+    return refusal;
   }
 
   /// Returns why the client may not go on reading a range, or nothing if he may.

@@ -10,9 +10,15 @@ import java.util.Optional;
 /// again when its token has expired, but when the user gets another password.
 ///
 /// @param password the hash of the password that the user had then; empty if he had none
-record UserProof(String user, Optional<ByteString> password) {
+/// @param isCurrent whether the credentials had the current auth revision then. An outdated JWT may
+///   predate that password, so it stays outdated
+record UserProof(String user, Optional<ByteString> password, boolean isCurrent) {
+  /// Older than every auth revision.
+  private static final long OUTDATED = 0;
+
   static UserProof of(Requester.User user, AuthState state) {
-    return new UserProof(user.name(), passwordOf(user.name(), state));
+    return new UserProof(
+        user.name(), passwordOf(user.name(), state), user.authRevision() >= state.revision());
   }
 
   private static Optional<ByteString> passwordOf(String user, AuthState state) {
@@ -22,7 +28,7 @@ record UserProof(String user, Optional<ByteString> password) {
   /// Returns the user, or nothing if this proves nothing any more.
   Optional<Requester> userIn(AuthState state) {
     return passwordOf(user, state).equals(password)
-        ? Optional.of(new Requester.User(user, state.revision()))
+        ? Optional.of(new Requester.User(user, isCurrent ? state.revision() : OUTDATED))
         : Optional.empty();
   }
 }
