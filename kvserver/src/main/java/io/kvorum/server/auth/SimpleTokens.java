@@ -25,8 +25,8 @@ import java.util.random.RandomGenerator;
 ///
 /// The thread `apply` adds and removes tokens, any thread may look them up.
 public final class SimpleTokens implements Tokens {
-  /// How many tokens a user may have. Each client needs one. If there are more, the one that was
-  /// issued first expires, so that nobody can fill the memory by logging in.
+  /// How many tokens a user may have. Each client needs one. At the limit, expired tokens are
+  /// evicted, or else the least recently used one, so that nobody can fill the memory with tokens.
   static final int MAX_PER_USER = 4_096;
 
   private static final int SECRET_LETTERS = 16;
@@ -37,15 +37,17 @@ public final class SimpleTokens implements Tokens {
   private final LongSupplier nanoClock;
   private final long lifeNanos;
   private final Map<ByteString, Issued> bySecretHash = new ConcurrentHashMap<>();
-  private final Map<String, Deque<ByteString>> byUser = new TreeMap<>(); // in the order of issue
+  private final Map<String, Deque<Issued>> byUser = new TreeMap<>(); // in the order of issue
 
   private static final class Issued {
     final String user;
+    final ByteString secretHash;
     final long index;
     volatile long usedNanos;
 
-    Issued(String user, long index, long nowNanos) {
+    Issued(String user, ByteString secretHash, long index, long nowNanos) {
       this.user = user;
+      this.secretHash = secretHash;
       this.index = index;
       this.usedNanos = nowNanos;
     }
@@ -138,24 +140,37 @@ public final class SimpleTokens implements Tokens {
   /// @param index of the entry with the login
   public void issued(String user, ByteString secretHash, long index) {
     long nowNanos = nanoClock.getAsLong();
-    Deque<ByteString> all = byUser.computeIfAbsent(user, _ -> new ArrayDeque<>());
-    while (!all.isEmpty() && (all.size() >= MAX_PER_USER || isOver(all.peekFirst(), nowNanos))) {
-      bySecretHash.remove(all.removeFirst());
+    Deque<Issued> all = byUser.computeIfAbsent(user, _ -> new ArrayDeque<>());
+    while (!all.isEmpty() && hasExpired(all.getFirst(), nowNanos)) {
+      bySecretHash.remove(all.removeFirst().secretHash);
     }
-    all.addLast(secretHash);
-    bySecretHash.put(secretHash, new Issued(user, index, nowNanos));
+    if (all.size() >= MAX_PER_USER) {
+      Issued evicted = leastRecentlyUsed(all);
+      all.remove(evicted);
+      bySecretHash.remove(evicted.secretHash);
+    }
+    Issued issued = new Issued(user, secretHash, index, nowNanos);
+    all.addLast(issued);
+    bySecretHash.put(secretHash, issued);
   }
 
-  private boolean isOver(ByteString secretHash, long nowNanos) {
-    Issued issued = bySecretHash.get(secretHash);
-    return issued == null || hasExpired(issued, nowNanos);
+  /// Returns an expired token if there is one. A scan keeps lookups free of locks, and costs far
+  /// less than the password check that precedes it.
+  private static Issued leastRecentlyUsed(Deque<Issued> tokens) {
+    Issued oldest = tokens.getFirst();
+    for (Issued token : tokens) {
+      if (token.usedNanos - oldest.usedNanos < 0) {
+        oldest = token;
+      }
+    }
+    return oldest;
   }
 
   /// Ends all tokens of a user. Thread `apply`.
   public void endAllOf(String user) {
-    Deque<ByteString> all = byUser.remove(user);
+    Deque<Issued> all = byUser.remove(user);
     if (all != null) {
-      all.forEach(bySecretHash::remove);
+      all.forEach(issued -> bySecretHash.remove(issued.secretHash));
     }
   }
 

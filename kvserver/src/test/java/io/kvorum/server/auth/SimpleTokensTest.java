@@ -92,6 +92,34 @@ class SimpleTokensTest {
   }
 
   @Test
+  void userAtTheLimit_authenticatesAgain_losesTheLeastRecentlyUsedToken() {
+    for (int i = 0; i < SimpleTokens.MAX_PER_USER; i++) {
+      tokens.issued("alice", SimpleTokens.hashOf("secret" + i), 100 + i);
+    }
+    clock.advance(Duration.ofSeconds(1));
+    assertThat(tokens.owner("secret0.100", 7)).isPresent();
+
+    tokens.issued("alice", HASH, 9_000);
+
+    assertThat(tokens.owner("secret0.100", 7)).isPresent();
+    assertThat(tokens.owner("secret1.101", 7)).isEmpty();
+    assertThat(tokens.owner("secret2.102", 7)).isPresent();
+    assertThat(tokens.owner(SECRET + ".9000", 7)).isPresent();
+  }
+
+  @Test
+  void tokenInUse_manyOthersAreIssuedAndExpire_staysValid() {
+    tokens.issued("alice", HASH, 42);
+
+    for (int i = 0; i < 3 * SimpleTokens.MAX_PER_USER; i++) {
+      clock.advance(LIFE.dividedBy(10));
+      tokens.issued("alice", SimpleTokens.hashOf("secret" + i), 100 + i);
+
+      assertThat(tokens.owner(SECRET + ".42", 7)).isPresent();
+    }
+  }
+
+  @Test
   void secrets_made_consistOfLettersAndDiffer() {
     Random random = new Random(1);
 
