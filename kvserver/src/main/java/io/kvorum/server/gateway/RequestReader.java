@@ -236,7 +236,7 @@ final class RequestReader {
     BigDecimal value;
     try {
       value = new BigDecimal(text).stripTrailingZeros();
-    } catch (NumberFormatException _) {
+    } catch (NumberFormatException | ArithmeticException _) { // the exponent can overflow
       throw invalid(field.getName());
     }
     if (value.scale() > 0

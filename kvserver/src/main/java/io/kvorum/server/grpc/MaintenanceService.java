@@ -86,12 +86,11 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
   }
 
   /// Answers as soon as the defragmentation has started. It continues in the background while the
-  /// member serves other requests.
+  /// member serves other requests. As in etcd, the response has no header.
   @Override
   public void defragment(DefragmentRequest request, StreamObserver<DefragmentResponse> observer) {
     chores.beginDefragmentation();
-    Reply.to(observer)
-        .send(DefragmentResponse.newBuilder().setHeader(headers.at(chores.store().head())).build());
+    Reply.to(observer).send(DefragmentResponse.getDefaultInstance());
   }
 
   @Override

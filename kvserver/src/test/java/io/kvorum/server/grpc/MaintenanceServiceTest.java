@@ -211,7 +211,7 @@ class MaintenanceServiceTest {
 
     DefragmentResponse response = maintenance.defragment(DefragmentRequest.getDefaultInstance());
 
-    assertThat(response.getHeader()).isEqualTo(served.headers.at(2));
+    assertThat(response.hasHeader()).as("etcd sends no header").isFalse();
     assertThat(served.defragmentations).hasValue(1);
   }
 

@@ -13,7 +13,6 @@ import io.grpc.MethodDescriptor;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.MetadataUtils;
 import io.kvorum.proto.etcd.AuthenticateResponse;
-import io.kvorum.proto.etcd.DefragmentResponse;
 import io.kvorum.proto.etcd.HashKVResponse;
 import io.kvorum.proto.etcd.HashResponse;
 import io.kvorum.proto.etcd.KVGrpc;
@@ -171,11 +170,7 @@ class UsersDifferentialTest {
         case AuthenticateResponse response -> response.toBuilder().clearToken().build();
         case LeaseTimeToLiveResponse response -> response.toBuilder().clearTTL().build();
         case RangeStreamResponse response -> response.getRangeResponse();
-        case StatusResponse _,
-            MemberListResponse _,
-            HashResponse _,
-            HashKVResponse _,
-            DefragmentResponse _ -> // etcd leaves out its header
+        case StatusResponse _, MemberListResponse _, HashResponse _, HashKVResponse _ ->
             message.getDefaultInstanceForType();
         default -> message;
       };
