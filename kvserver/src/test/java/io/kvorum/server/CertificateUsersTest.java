@@ -22,6 +22,7 @@ import io.kvorum.proto.etcd.AuthRoleAddRequest;
 import io.kvorum.proto.etcd.AuthRoleGrantPermissionRequest;
 import io.kvorum.proto.etcd.AuthUserAddRequest;
 import io.kvorum.proto.etcd.AuthUserGrantRoleRequest;
+import io.kvorum.proto.etcd.AuthenticateRequest;
 import io.kvorum.proto.etcd.KVGrpc;
 import io.kvorum.proto.etcd.PutRequest;
 import io.kvorum.server.config.MemberConfig.TlsConfig;
@@ -176,6 +177,37 @@ class CertificateUsersTest {
       assertThat(answer.statusCode()).isEqualTo(400);
       assertThat(answer.body())
           .startsWith("CommonName of client sending a request against gateway");
+    }
+  }
+
+  /// Patroni and APISIX connect with such a certificate, and authenticate with a password.
+  @Test
+  void gateway_certificateWithoutCommonName_authorizesByToken() throws Exception {
+    start();
+    AuthBlockingStub root = AuthGrpc.newBlockingStub(connect("root"));
+    var _ = root.userAdd(AuthUserAddRequest.newBuilder().setName("bob").setPassword("pw").build());
+    var _ =
+        root.userGrantRole(
+            AuthUserGrantRoleRequest.newBuilder().setUser("bob").setRole("writer").build());
+    try (JsonChannel json =
+        new JsonChannel(
+            HttpClient.newBuilder().sslContext(authority.contextOf("")).build(),
+            "127.0.0.1:" + place.clientPort(),
+            "s")) {
+      Metadata headers = new Metadata();
+      headers.put(
+          Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER),
+          AuthGrpc.newBlockingStub(json)
+              .authenticate(
+                  AuthenticateRequest.newBuilder().setName("bob").setPassword("pw").build())
+              .getToken());
+      Channel bob =
+          ClientInterceptors.intercept(json, MetadataUtils.newAttachHeadersInterceptor(headers));
+
+      put(bob, "a");
+
+      assertThat(refusal(bob, "b")).isEqualTo("etcdserver: permission denied");
+      assertThat(refusal(json, "a")).isEqualTo("etcdserver: user name is empty");
     }
   }
 

@@ -53,7 +53,8 @@ public final class Gateway implements HttpExchange.Handler {
   public void handle(HttpExchange exchange) {
     RequestHead request = exchange.request();
     @Nullable ServerMethodDefinition<?, ?> method = methods.get(path(request));
-    if (certificatesNameUsers.getAsBoolean() && exchange.commonName().isPresent()) {
+    boolean hasCommonName = !exchange.commonName().orElse("").isEmpty();
+    if (hasCommonName && certificatesNameUsers.getAsBoolean()) {
       exchange.send(HttpAnswer.text(400, NAME_IS_IGNORED));
     } else if (method == null) {
       refuse(exchange, Status.NOT_FOUND.withDescription("Not Found"));
