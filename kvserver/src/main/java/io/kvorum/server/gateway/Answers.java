@@ -2,6 +2,7 @@ package io.kvorum.server.gateway;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedOutputStream;
+import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.MethodDescriptor;
 import io.grpc.Drainable;
 import io.grpc.Status;
@@ -17,6 +18,8 @@ import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.Queue;
@@ -37,8 +40,17 @@ final class Answers implements CallStream {
 
   private static final int LENGTH_BYTES = 5;
 
+  /// The JSON of an encoded message up to this size is written as one piece, and so as one chunk.
+  private static final int SMALL_MESSAGE_BYTES = 2 << 10;
+
+  /// Tells nginx to forward each message of a stream at once.
+  private static final HttpAnswer.Header NO_BUFFERING =
+      new HttpAnswer.Header("x-accel-buffering", "no");
+
   private final HttpExchange exchange;
   private final boolean isStream;
+  private final boolean isChunkedStream;
+  private final Descriptor type;
   private final AnswerWriter writer;
   private final Runnable ready;
   private final AtomicLong waitingBytes = new AtomicLong();
@@ -46,13 +58,20 @@ final class Answers implements CallStream {
   private Optional<End> end = Optional.empty();
   private Runnable stopTicking = () -> {};
   private boolean hasBegun;
+  private boolean isPadding;
   private boolean isOver;
 
   /// Some bytes of a message, or of several.
   ///
   /// @param taken runs when the bytes are converted
   /// @param gone runs instead if the call ends before
-  private record Part(InputStream bytes, int size, Runnable taken, Runnable gone) {}
+  /// @param chunkBytes the size of the HTTP/1.1 chunk for the whole message, or 0 if none is
+  ///   needed. It is read only from the first part of a message
+  private record Part(InputStream bytes, int size, Runnable taken, Runnable gone, long chunkBytes) {
+    Part withChunkBytes(long chunk) {
+      return new Part(bytes, size, taken, gone, chunk);
+    }
+  }
 
   /// How the handler has ended the call.
   private record End(Status status, Runnable sent) {}
@@ -61,7 +80,9 @@ final class Answers implements CallStream {
   Answers(HttpExchange exchange, MethodDescriptor method, Runnable ready) {
     this.exchange = exchange;
     this.isStream = method.isServerStreaming();
-    this.writer = new AnswerWriter(method.getOutputType(), isStream);
+    this.isChunkedStream = isStream && exchange.isChunked();
+    this.type = method.getOutputType();
+    this.writer = new AnswerWriter(type, isStream);
     this.ready = ready;
     exchange.onReady(this::send);
   }
@@ -76,8 +97,29 @@ final class Answers implements CallStream {
   /// @throws IOException if there is no network memory left
   void add(InputStream message) throws IOException {
     int length = message.available();
+    long pendingKeyValues =
+        message instanceof PartialMessage partial ? partial.pendingKeyValues() : 0;
+    Optional<ChunkSizer> sizer =
+        isChunkedStream && (length > SMALL_MESSAGE_BYTES || pendingKeyValues > 0)
+            ? Optional.of(
+                new ChunkSizer(
+                    type, (long) CodedOutputStream.computeUInt32SizeNoTag(length) + length))
+            : Optional.empty();
+    List<Part> held = new ArrayList<>();
+    try {
+      copy(message, length, new HeldBytes(held, sizer));
+    } catch (IOException | RuntimeException e) {
+      held.forEach(Answers::release);
+      throw e;
+    }
+    long chunkBytes = sizer.map(counted -> counted.chunkBytes(pendingKeyValues)).orElse(0L);
+    held.forEach(part -> put(part.withChunkBytes(chunkBytes)));
+  }
+
+  private static void copy(InputStream message, int length, OutputStream target)
+      throws IOException {
     OutputStream out =
-        new BufferedOutputStream(new HeldBytes(), LENGTH_BYTES + Math.min(length, PART_BYTES));
+        new BufferedOutputStream(target, LENGTH_BYTES + Math.min(length, PART_BYTES));
     CodedOutputStream prefix = CodedOutputStream.newInstance(out, LENGTH_BYTES);
     prefix.writeUInt32NoTag(length);
     prefix.flush();
@@ -87,6 +129,14 @@ final class Answers implements CallStream {
 
   /// Copies what is written to it into network memory.
   private final class HeldBytes extends OutputStream {
+    private final List<Part> held;
+    private final Optional<ChunkSizer> sizer;
+
+    HeldBytes(List<Part> held, Optional<ChunkSizer> sizer) {
+      this.held = held;
+      this.sizer = sizer;
+    }
+
     @Override
     public void write(int single) throws IOException {
       write(new byte[] {(byte) single}, 0, 1);
@@ -94,13 +144,16 @@ final class Answers implements CallStream {
 
     @Override
     public void write(byte[] bytes, int from, int length) throws IOException {
-      put(new Part(exchange.hold(bytes, from, length), length, () -> {}, () -> {}));
+      held.add(new Part(exchange.hold(bytes, from, length), length, () -> {}, () -> {}, 0));
+      if (sizer.isPresent()) {
+        sizer.get().count(bytes, from, length);
+      }
     }
   }
 
   @Override
   public void write(byte[] bytes, Runnable taken, Runnable gone) {
-    put(new Part(new ByteArrayInputStream(bytes), bytes.length, taken, gone));
+    put(new Part(new ByteArrayInputStream(bytes), bytes.length, taken, gone, 0));
   }
 
   private void put(Part part) {
@@ -179,14 +232,18 @@ final class Answers implements CallStream {
 
   /// Sends as much as the client takes now.
   private void send() {
-    while (!isOver && !parts.isEmpty() && (!hasBegun || exchange.isReady())) {
+    while (!isOver && hasUnsent() && (!hasBegun || exchange.isReady())) {
       try {
-        sendFrom(parts.element());
+        if (isPadding) {
+          pad();
+        } else {
+          sendFrom(parts.element());
+        }
       } catch (IOException e) {
         throw new UncheckedIOException("messages are converted in memory", e);
       }
     }
-    if (!isOver && parts.isEmpty() && end.isPresent()) {
+    if (!isOver && !hasUnsent() && end.isPresent()) {
       isOver = true;
       stopTicking.run();
       finish(end.get().status());
@@ -194,8 +251,30 @@ final class Answers implements CallStream {
     }
   }
 
+  private boolean hasUnsent() {
+    return isPadding || !parts.isEmpty();
+  }
+
+  /// Fills a chunk that is larger than its message with spaces, and then ends the line.
+  private void pad() {
+    long remaining = exchange.remainingChunkBytes();
+    byte[] spaces = new byte[(int) Math.min(remaining, PART_BYTES)];
+    Arrays.fill(spaces, (byte) ' ');
+    if (spaces.length == remaining) {
+      spaces[spaces.length - 1] = '\n';
+      isPadding = false;
+    }
+    exchange.write(ByteString.copyFrom(spaces));
+  }
+
   private void sendFrom(Part part) throws IOException {
-    write(writer.convert(part.bytes()));
+    if (part.chunkBytes() > 0 && writer.isBetweenAnswers()) {
+      begin();
+      exchange.beginChunk(part.chunkBytes());
+    }
+    ByteString json = writer.convert(part.bytes());
+    isPadding = writer.isBetweenAnswers() && exchange.remainingChunkBytes() > json.size();
+    write(isPadding ? json.substring(0, json.size() - 1) : json); // the newline follows the padding
     if (part.bytes().available() == 0) {
       parts.remove();
       release(part);
@@ -212,16 +291,22 @@ final class Answers implements CallStream {
       hasBegun = true;
       exchange.send(HttpAnswer.json(200, json));
     } else if (!json.isEmpty()) {
-      if (!hasBegun) { // an error before the first message has another status
-        hasBegun = true;
-        exchange.begin(200, List.of(HttpAnswer.JSON));
-      }
+      begin();
       exchange.write(json);
     }
   }
 
+  /// Sends the headers with the first message, because an error before it has another status.
+  private void begin() {
+    if (!hasBegun) {
+      hasBegun = true;
+      exchange.begin(
+          200, isStream ? List.of(HttpAnswer.JSON, NO_BUFFERING) : List.of(HttpAnswer.JSON));
+    }
+  }
+
   private void finish(Status status) {
-    if (!writer.isBetweenAnswers()) {
+    if (!writer.isBetweenAnswers() || isPadding) {
       exchange.cut();
     } else if (hasBegun) {
       if (!status.isOk() && isStream) {

@@ -33,6 +33,14 @@ public interface CallStream {
     TIMED_OUT
   }
 
+  /// An encoded message that may hold only its first bytes, with the rest to follow through
+  /// [#write]. Such a message in a response stream must implement this, so that the JSON gateway
+  /// can bound its size in advance.
+  interface PartialMessage {
+    /// The maximum number of key-values in the bytes that follow.
+    long pendingKeyValues();
+  }
+
   /// Returns the stream of the call that is being opened, if its transport provides one.
   static Optional<CallStream> ofOpeningCall() {
     return Optional.ofNullable(OPENING.get());

@@ -1,5 +1,6 @@
 package io.kvorum.server.transport;
 
+import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelPipeline;
@@ -18,6 +19,7 @@ import io.netty.handler.flow.FlowControlHandler;
 import io.netty.handler.timeout.IdleStateEvent;
 import io.netty.handler.timeout.IdleStateHandler;
 import java.io.IOException;
+import java.nio.channels.ClosedChannelException;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -179,6 +181,22 @@ final class Http1Connection extends SimpleChannelInboundHandler<HttpObject> {
               && head.status().codeClass() != HttpStatusClass.INFORMATIONAL
           ? writeHead(head)
           : context.writeAndFlush(part);
+    }
+
+    @Override
+    public boolean isChunked() {
+      return knowsChunks && context.pipeline().get(WebSocketLines.class) == null;
+    }
+
+    @Override
+    public ChannelFuture writeUnframed(ByteBuf bytes) {
+      // A write from the codec's own context starts at the next handler, so it bypasses the codec.
+      ChannelHandlerContext codec = context.pipeline().context(HttpServerCodec.class);
+      if (codec == null) { // the connection has closed
+        bytes.release();
+        return context.newFailedFuture(new ClosedChannelException());
+      }
+      return codec.writeAndFlush(bytes);
     }
 
     private ChannelFuture writeHead(HttpResponse head) {

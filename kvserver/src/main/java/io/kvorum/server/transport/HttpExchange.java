@@ -42,6 +42,8 @@ public final class HttpExchange {
   /// Bytes that may wait for the client before the writer of an answer has to pause.
   private static final int MAX_UNSENT_BYTES = 64 << 10;
 
+  private static final ByteString CRLF = ByteString.copyFromUtf8("\r\n");
+
   static final HttpAnswer BAD_REQUEST = HttpAnswer.text(400, "400 Bad Request");
 
   static final HttpAnswer TOO_MANY_REQUESTS =
@@ -74,6 +76,16 @@ public final class HttpExchange {
     /// client does not get it.
     ChannelFuture write(HttpObject part);
 
+    /// Whether a body of unknown length is sent in HTTP/1.1 chunks, one per [#write].
+    default boolean isChunked() {
+      return false;
+    }
+
+    /// Sends bytes without framing them as a chunk. Requires [#isChunked].
+    default ChannelFuture writeUnframed(ByteBuf bytes) {
+      throw new UnsupportedOperationException("only HTTP/1.1 has chunks");
+    }
+
     /// Lets the client send more of the body.
     void readOn();
 
@@ -103,6 +115,7 @@ public final class HttpExchange {
   private Progress progress = Progress.OWED;
   private boolean isCounted = true; // whether `service.owed` counts it
   private int unsentBytes;
+  private long remainingChunkBytes;
   private Runnable readyAction = () -> {};
   private Runnable cancelAction = () -> {};
 
@@ -224,13 +237,16 @@ public final class HttpExchange {
 
   private ChannelFuture write(HttpObject part) {
     Invariant.check(wire.context().executor().inEventLoop(), "an answer from a foreign thread");
-    return wire.write(part)
-        .addListener(
-            result -> {
-              if (!result.isSuccess()) {
-                wire.cut();
-              }
-            });
+    return cutOnFailure(wire.write(part));
+  }
+
+  private ChannelFuture cutOnFailure(ChannelFuture write) {
+    return write.addListener(
+        result -> {
+          if (!result.isSuccess()) {
+            wire.cut();
+          }
+        });
   }
 
   /// Says that the answer is that of a gRPC call. A port that closes does not wait for it if the
@@ -289,12 +305,46 @@ public final class HttpExchange {
     }
   }
 
+  /// Whether the client receives the pieces of a response as HTTP/1.1 chunks.
+  public boolean isChunked() {
+    return wire.isChunked();
+  }
+
+  /// Starts a chunk that spans the next `bytes` bytes passed to [#write(ByteString)]. Otherwise
+  /// each piece is a chunk of its own. Requires [#isChunked].
+  public void beginChunk(long bytes) {
+    if (progress == Progress.BEGUN) {
+      Invariant.check(remainingChunkBytes == 0, "a chunk lacks %d bytes", remainingChunkBytes);
+      remainingChunkBytes = bytes;
+      ChannelFuture _ =
+          writeUnframed(ByteString.copyFromUtf8(Long.toHexString(bytes)).concat(CRLF));
+    }
+  }
+
+  /// The bytes that are still needed to complete the chunk of [#beginChunk].
+  public long remainingChunkBytes() {
+    return remainingChunkBytes;
+  }
+
+  private ChannelFuture writeUnframed(ByteString bytes) {
+    return cutOnFailure(wire.writeUnframed(Unpooled.wrappedBuffer(bytes.asReadOnlyByteBuffer())));
+  }
+
+  private ChannelFuture writePiece(ByteString piece) {
+    if (remainingChunkBytes == 0) {
+      return write(new DefaultHttpContent(Unpooled.wrappedBuffer(piece.asReadOnlyByteBuffer())));
+    }
+    remainingChunkBytes -= piece.size();
+    Invariant.check(remainingChunkBytes >= 0, "a chunk has %d extra bytes", -remainingChunkBytes);
+    return writeUnframed(remainingChunkBytes == 0 ? piece.concat(CRLF) : piece);
+  }
+
   /// Sends the next piece of an answer that was begun; drops it if the exchange has ended.
   public void write(ByteString piece) {
     if (progress == Progress.BEGUN && !piece.isEmpty()) {
       unsentBytes += piece.size();
       ChannelFuture _ =
-          write(new DefaultHttpContent(Unpooled.wrappedBuffer(piece.asReadOnlyByteBuffer())))
+          writePiece(piece)
               .addListener(
                   result -> {
                     if (result.isSuccess()) {

@@ -60,12 +60,12 @@ final class WatchAnswers {
           to.fragments()
               ? fragments(to, headers.at(revision), events, Position.LAST)
               : List.of(frame(to, headers.at(revision), events, Position.LAST));
-      case WatchMessage.ManyEvents(var to, long revision, var events) ->
-          to.fragments()
+      case WatchMessage.ManyEvents many ->
+          many.to().fragments()
               ? List.of()
               : List.of(
                   WatchFrame.beginning(
-                      head(to, headers.at(revision), Position.LAST), events.elementBytes()));
+                      head(many.to(), headers.at(many.revision()), Position.LAST), many));
     };
   }
 

@@ -5,6 +5,8 @@ import com.google.protobuf.CodedOutputStream;
 import io.grpc.Drainable;
 import io.grpc.KnownLength;
 import io.kvorum.mvcc.watch.WatchEvent;
+import io.kvorum.mvcc.watch.WatchMessage;
+import io.kvorum.server.transport.CallStream;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -22,7 +24,8 @@ import org.jspecify.annotations.Nullable;
 /// head                                    the response without events, as protobuf encodes it
 /// per event:  5a  varint length  body  [previous]
 /// ```
-final class WatchFrame extends InputStream implements KnownLength, Drainable {
+final class WatchFrame extends InputStream
+    implements KnownLength, Drainable, CallStream.PartialMessage {
   /// The size of the largest gRPC message.
   static final int MAX_BYTES = Integer.MAX_VALUE;
 
@@ -33,20 +36,26 @@ final class WatchFrame extends InputStream implements KnownLength, Drainable {
   private final List<WatchEvent> events;
   private final boolean withPrevious;
   private final long sizeBytes;
+  private final long pendingKeyValues;
 
   /// Set only if an in-process transport reads this stream instead of draining it.
   private @Nullable InputStream bytes;
 
   WatchFrame(ByteString head, List<WatchEvent> events, boolean withPrevious) {
-    this(head, events, withPrevious, head.size() + elementBytes(events, withPrevious));
+    this(head, events, withPrevious, head.size() + elementBytes(events, withPrevious), 0);
   }
 
   private WatchFrame(
-      ByteString head, List<WatchEvent> events, boolean withPrevious, long sizeBytes) {
+      ByteString head,
+      List<WatchEvent> events,
+      boolean withPrevious,
+      long sizeBytes,
+      long pendingKeyValues) {
     this.head = head;
     this.events = events;
     this.withPrevious = withPrevious;
     this.sizeBytes = sizeBytes;
+    this.pendingKeyValues = pendingKeyValues;
   }
 
   static WatchFrame withoutEvents(ByteString head) {
@@ -54,15 +63,30 @@ final class WatchFrame extends InputStream implements KnownLength, Drainable {
   }
 
   /// Returns the beginning of a response whose events are written directly to the HTTP/2 stream.
-  /// This frame tells gRPC the length of the whole response, including `elementBytes` of events,
-  /// but contains only the head.
-  static WatchFrame beginning(ByteString head, long elementBytes) {
-    return new WatchFrame(head, List.of(), false, head.size() + elementBytes);
+  /// This frame tells gRPC the length of the whole response, including its events, but contains
+  /// only the head.
+  static WatchFrame beginning(ByteString head, WatchMessage.ManyEvents message) {
+    return new WatchFrame(
+        head,
+        List.of(),
+        false,
+        head.size() + message.events().elementBytes(),
+        keyValues(message.events().count(), message.to().withPrevious()));
   }
 
   /// Returns the beginning of this response. The caller must write [#elements()] after it.
   WatchFrame beginning() {
-    return new WatchFrame(head, List.of(), false, sizeBytes);
+    return new WatchFrame(
+        head, List.of(), false, sizeBytes, keyValues(events.size(), withPrevious));
+  }
+
+  private static long keyValues(long events, boolean withPrevious) {
+    return withPrevious ? 2 * events : events;
+  }
+
+  @Override
+  public long pendingKeyValues() {
+    return pendingKeyValues;
   }
 
   /// The size of the whole response. It can be sent only if this is at most [#MAX_BYTES].

@@ -1,0 +1,48 @@
+package io.kvorum.server.gateway;
+
+import com.google.protobuf.Descriptors.Descriptor;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+
+/// Computes the size of the HTTP/1.1 chunk for one message of a stream, without keeping its JSON
+/// (decision 42). The size is exact if the whole message was counted, and an upper bound otherwise.
+///
+/// Not thread-safe.
+final class ChunkSizer {
+  /// The most that a key-value and its event add to the Base64 length of their encoding: 115 bytes
+  /// of field names and punctuation, 28 for the digits of four numbers, and 6 of Base64 padding.
+  private static final int KEY_VALUE_OVERHEAD_BYTES = 150;
+
+  /// Covers the name of the list of events, and the closing brackets.
+  private static final int MESSAGE_OVERHEAD_BYTES = 32;
+
+  private final AnswerWriter writer;
+  private long uncountedBytes;
+  private long jsonBytes;
+
+  /// @param encodedBytes the size of the whole message, including its length prefix
+  ChunkSizer(Descriptor type, long encodedBytes) {
+    this.writer = new AnswerWriter(type, true);
+    this.uncountedBytes = encodedBytes;
+  }
+
+  /// Counts the next bytes of the encoded message.
+  void count(byte[] bytes, int from, int length) throws IOException {
+    uncountedBytes -= length;
+    InputStream in = new ByteArrayInputStream(bytes, from, length);
+    while (in.available() > 0) {
+      jsonBytes += writer.convert(in).size();
+    }
+  }
+
+  /// @param pendingKeyValues the maximum number of key-values in the bytes that were not counted
+  long chunkBytes(long pendingKeyValues) {
+    return uncountedBytes == 0
+        ? jsonBytes
+        : jsonBytes
+            + Math.ceilDiv(4 * uncountedBytes, 3)
+            + pendingKeyValues * KEY_VALUE_OVERHEAD_BYTES
+            + MESSAGE_OVERHEAD_BYTES;
+  }
+}
