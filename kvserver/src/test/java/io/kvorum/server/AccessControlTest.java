@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 import com.google.protobuf.ByteString;
 import io.grpc.Channel;
 import io.grpc.Metadata;
+import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.AbstractStub;
 import io.grpc.stub.MetadataUtils;
@@ -194,10 +195,9 @@ class AccessControlTest {
                       .setPassword("new")
                       .build());
 
-      WatchResponse end = watch.next().orElseThrow();
-      assertThat(end.getCanceled()).isTrue();
-      assertThat(end.getCancelReason())
-          .isEqualTo("rpc error: code = Unauthenticated desc = etcdserver: invalid auth token");
+      assertThat(watch.next()).isEmpty();
+      assertThat(watch.end().getCode()).isEqualTo(Status.Code.UNAVAILABLE);
+      assertThat(watch.end().getDescription()).isEqualTo("etcdserver: invalid auth token");
     }
   }
 

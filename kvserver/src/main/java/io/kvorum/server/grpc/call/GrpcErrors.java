@@ -10,6 +10,9 @@ import io.kvorum.server.grpc.call.RequestChecks.Flaw;
 import io.kvorum.server.propose.ProposalFailure;
 import io.kvorum.server.read.ReadFailure;
 import java.io.IOException;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.Stream;
 
 /// Maps each failure to the gRPC status that the client receives (spec/api.md §4). Clients
 /// recognise errors by their exact text, so the texts equal etcd's byte for byte. Some errors have
@@ -130,7 +133,17 @@ public final class GrpcErrors {
   }
 
   /// The status for a request that its caller may not make, or for a refused change of users and
-  /// roles.
+  /// roles. Returns the status that ends a call which was accepted earlier, if `failure` only means
+  /// that the client must authenticate again. It has the same message and the code `UNAVAILABLE`,
+  /// after which etcd's clients fetch a new token and resume.
+  public static Optional<Status> reauthenticationStatus(Status failure) {
+    return Stream.of(AuthRefusal.USER_EMPTY, AuthRefusal.INVALID_TOKEN, AuthRefusal.OLD_REVISION)
+        .map(refusal -> statusOf(refusal).getDescription())
+        .filter(message -> Objects.equals(message, failure.getDescription()))
+        .findFirst()
+        .map(Status.UNAVAILABLE::withDescription);
+  }
+
   public static Status statusOf(AuthRefusal refusal) {
     return switch (refusal) {
       case USER_EMPTY -> invalid("etcdserver: user name is empty");

@@ -96,6 +96,13 @@ public final class CallerStores {
         : Status.UNKNOWN.withDescription(status.getDescription());
   }
 
+  /// Like [#statusOf], for a call whose credentials were accepted earlier. It is retryable if they
+  /// have become invalid since.
+  static Status statusOfAccepted(Throwable failure) {
+    Status status = statusOf(failure);
+    return GrpcErrors.reauthenticationStatus(status).orElse(status);
+  }
+
   /// The store for one call. Owned by the event loop of the call.
   final class CallerStore implements Store {
     private final Executor loop = loops.current();

@@ -1,5 +1,6 @@
 package io.kvorum.server.grpc.lock;
 
+import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.kvorum.client.coordination.Observation;
@@ -142,6 +143,7 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
     private final ServerCallStreamObserver<LeaderResponse> call;
     private final Observation observation;
     private CompletableFuture<RangeResponse> next = CompletableFuture.completedFuture(null);
+    private boolean isAccepted;
 
     ObserveCall(ServerCallStreamObserver<LeaderResponse> call, Observation observation) {
       this.call = call;
@@ -166,9 +168,12 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
         return;
       }
       if (failure != null) {
-        call.onError(CallerStores.statusOf(failure).asRuntimeException());
+        Status status =
+            isAccepted ? CallerStores.statusOfAccepted(failure) : CallerStores.statusOf(failure);
+        call.onError(status.asRuntimeException());
         return;
       }
+      isAccepted = true;
       if (found.getKvsCount() > 0) {
         call.onNext(response(found));
       }

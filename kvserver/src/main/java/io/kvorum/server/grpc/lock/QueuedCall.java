@@ -111,7 +111,7 @@ final class QueuedCall<A> implements QueuedKey.Follower {
 
   @Override
   public void isLost(Throwable reason) {
-    reply.fail(reason instanceof LostException ? expired : CallerStores.statusOf(reason));
+    reply.fail(reason instanceof LostException ? expired : CallerStores.statusOfAccepted(reason));
   }
 
   /// If the key is still being written, the call leaves once that is done.

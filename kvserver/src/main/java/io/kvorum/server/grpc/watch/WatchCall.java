@@ -44,6 +44,7 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> implements Watch
   private final ArrayDeque<WatchMessage> heldBack = new ArrayDeque<>();
   private final Set<Long> ending = new TreeSet<>(); // watchers that have missed an event
   private @Nullable ManyEventsAnswer sending; // null unless a large revision is being sent
+  private @Nullable Status reauthentication; // null unless the credentials have become invalid
   private long chargedBytes;
   private boolean readWhenReady;
   private boolean ended;
@@ -114,9 +115,29 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> implements Watch
     loop.execute(
         () -> {
           if (!ended) {
-            stream.end(range -> reader.refusalToGoOn(range).map(WatchCall::reason));
+            stream.end(range -> reader.refusalToGoOn(range).flatMap(this::cancelReason));
           }
         });
+  }
+
+  /// Returns the reason with which to cancel a watcher that is no longer authorized. If the client
+  /// only has to authenticate again, this closes the stream instead: clients resume the watchers of
+  /// a closed stream, but never a canceled watcher.
+  private Optional<String> cancelReason(AuthRefusal refusal) {
+    Optional<Status> retryable = GrpcErrors.reauthenticationStatus(GrpcErrors.statusOf(refusal));
+    if (retryable.isEmpty()) {
+      return Optional.of(reason(refusal));
+    }
+    reauthentication = retryable.get();
+    closeForReauthentication();
+    return Optional.empty();
+  }
+
+  /// A large revision that is partly sent is completed first, so that no message is cut off.
+  private void closeForReauthentication() {
+    if (reauthentication != null && sending == null && !ended) {
+      fail(reauthentication);
+    }
   }
 
   @Override
@@ -242,13 +263,14 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> implements Watch
     Optional<AuthRefusal> refusal = reader.refusalToGoOn(range.get());
     if (refusal.isPresent()) {
       ending.add(watchId);
-      stream.end(watchId, reason(refusal.get()));
+      cancelReason(refusal.get()).ifPresent(reason -> stream.end(watchId, reason));
     }
     return refusal.isPresent();
   }
 
   private void sent() {
     sending = null;
+    closeForReauthentication();
     while (sending == null && !heldBack.isEmpty()) {
       send(heldBack.remove());
     }

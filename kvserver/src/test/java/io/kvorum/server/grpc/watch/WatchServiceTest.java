@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
+import io.grpc.Status;
 import io.kvorum.mvcc.KeyRange;
 import io.kvorum.mvcc.watch.WatchLimits;
 import io.kvorum.proto.etcd.ResponseHeader;
@@ -109,18 +110,17 @@ class WatchServiceTest {
                 .build());
   }
 
-  /// Nobody asks the service to judge again here: the event alone ends the watcher.
+  /// Nobody asks the service to judge again here: the event alone ends the stream.
   @Test
-  void rightLost_eventWithheld_endsTheWatcher() throws InterruptedException {
+  void rightLost_eventWithheld_endsTheStream() throws Exception {
     WatchTestClient client = watching(key("k"));
 
     member.apply(new AuthRecords()::store); // turns access control on, and the client is nobody
     member.put("k", "secret");
 
-    WatchResponse end = client.next();
-    assertThat(end.getCanceled()).isTrue();
-    assertThat(end.getCancelReason()).endsWith("etcdserver: user name is empty");
-    assertThat(end.getEventsCount()).isZero();
+    Status end = client.closed();
+    assertThat(end.getCode()).isEqualTo(Status.Code.UNAVAILABLE);
+    assertThat(end.getDescription()).isEqualTo("etcdserver: user name is empty");
   }
 
   // Cases 15, 22.
