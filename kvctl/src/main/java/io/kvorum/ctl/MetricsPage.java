@@ -3,6 +3,7 @@ package io.kvorum.ctl;
 import io.grpc.util.AdvancedTlsX509KeyManager;
 import io.grpc.util.AdvancedTlsX509TrustManager;
 import io.grpc.util.AdvancedTlsX509TrustManager.Verification;
+import io.kvorum.client.tls.CertificateVerifier;
 import io.kvorum.client.tls.HostnameTrustManager;
 import io.kvorum.client.tls.Pem;
 import java.io.IOException;
@@ -14,11 +15,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.cert.X509Certificate;
+import java.util.List;
 import java.util.OptionalDouble;
 import javax.net.ssl.HttpsURLConnection;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManager;
+import javax.net.ssl.X509ExtendedTrustManager;
 
 /// Reads metrics of a member from its page `/metrics`.
 final class MetricsPage {
@@ -52,8 +55,10 @@ final class MetricsPage {
                       ? Verification.INSECURELY_SKIP_ALL_VERIFICATION
                       : Verification.CERTIFICATE_ONLY_VERIFICATION)
               .build();
+      X509ExtendedTrustManager chains = servers;
       if (tls.authorities().isPresent()) {
-        servers.updateTrustCredentials(certificates(tls.authorities().get()));
+        List<X509Certificate> roots = List.of(certificates(tls.authorities().get()));
+        chains = new CertificateVerifier(() -> roots);
       } else {
         servers.useSystemDefaultTrustCerts();
       }
@@ -64,7 +69,7 @@ final class MetricsPage {
             Pem.privateKey(Files.readAllBytes(tls.key().get())));
       }
       SSLContext context = SSLContext.getInstance("TLS");
-      TrustManager trust = tls.trustsAnyServer() ? servers : new HostnameTrustManager(servers);
+      TrustManager trust = tls.trustsAnyServer() ? servers : new HostnameTrustManager(chains);
       context.init(new KeyManager[] {own}, new TrustManager[] {trust}, null);
       connection.setSSLSocketFactory(context.getSocketFactory());
       connection.setHostnameVerifier((_, _) -> true); // `trust` checks the name

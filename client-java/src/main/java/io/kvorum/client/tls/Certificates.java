@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Stream;
+import javax.net.ssl.TrustManager;
 
 /// The certificates of encrypted connections. [#renew] reads their files again, so that new
 /// connections use what the files contain now. Open connections are not affected.
@@ -31,9 +32,9 @@ public final class Certificates {
   private static final long SESSION_SECONDS = 1;
 
   private final Settings settings;
-  private final AdvancedTlsX509TrustManager authorities;
   private final AdvancedTlsX509KeyManager own = new AdvancedTlsX509KeyManager();
   private final SslContext context;
+  private volatile List<X509Certificate> roots = List.of();
   private Map<Path, ByteString> inUse;
   private Map<Path, ByteString> lastSeen;
   private String lastProblem = "";
@@ -72,29 +73,35 @@ public final class Certificates {
   public Certificates(Settings settings) {
     this.settings = settings;
     try {
-      authorities =
-          AdvancedTlsX509TrustManager.newBuilder()
-              .setVerification(
-                  settings.trustsAnyServer()
-                      ? Verification.INSECURELY_SKIP_ALL_VERIFICATION
-                      : Verification.CERTIFICATE_ONLY_VERIFICATION)
-              .build();
-      if (settings.authorities().isEmpty() && !settings.trustsAnyServer()) {
-        authorities.useSystemDefaultTrustCerts();
-      }
       inUse = read();
       lastSeen = inUse;
       use(inUse);
       context =
           GrpcSslContexts.forClient()
-              .trustManager(
-                  settings.trustsAnyServer() ? authorities : new HostnameTrustManager(authorities))
+              .trustManager(trustManager())
               .keyManager(own)
               .sessionTimeout(SESSION_SECONDS)
               .build();
     } catch (IOException | GeneralSecurityException e) {
       throw new IllegalArgumentException(e.getMessage(), e);
     }
+  }
+
+  private TrustManager trustManager() throws IOException, GeneralSecurityException {
+    if (settings.trustsAnyServer()) {
+      return AdvancedTlsX509TrustManager.newBuilder()
+          .setVerification(Verification.INSECURELY_SKIP_ALL_VERIFICATION)
+          .build();
+    }
+    if (settings.authorities().isPresent()) {
+      return new HostnameTrustManager(new CertificateVerifier(() -> roots));
+    }
+    AdvancedTlsX509TrustManager system =
+        AdvancedTlsX509TrustManager.newBuilder()
+            .setVerification(Verification.CERTIFICATE_ONLY_VERIFICATION)
+            .build();
+    system.useSystemDefaultTrustCerts();
+    return new HostnameTrustManager(system);
   }
 
   /// The settings for all connections. New ones use the certificates that were read last.
@@ -155,9 +162,7 @@ public final class Certificates {
       }
       own.updateIdentityCredentials(chain.toArray(X509Certificate[]::new), key);
     }
-    if (!trusted.isEmpty()) {
-      authorities.updateTrustCredentials(trusted.toArray(X509Certificate[]::new));
-    }
+    roots = List.copyOf(trusted);
   }
 
   private interface Parser<T> {

@@ -1,5 +1,6 @@
 package io.kvorum.client.tls;
 
+import io.netty.handler.ssl.ResumableX509ExtendedTrustManager;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.net.UnknownHostException;
@@ -18,7 +19,8 @@ import javax.net.ssl.X509ExtendedTrustManager;
 /// It replaces the JDK's endpoint identification, which rejects every name that has an underscore,
 /// such as those of Docker Compose. As in Go, only subject alternative names count, never the
 /// common name.
-public final class HostnameTrustManager extends X509ExtendedTrustManager {
+public final class HostnameTrustManager extends X509ExtendedTrustManager
+    implements ResumableX509ExtendedTrustManager {
   private static final int DNS_NAME = 2;
   private static final int IP_ADDRESS = 7;
 
@@ -116,6 +118,22 @@ public final class HostnameTrustManager extends X509ExtendedTrustManager {
   public void checkClientTrusted(X509Certificate[] chain, String authType)
       throws CertificateException {
     chains.checkClientTrusted(chain, authType);
+  }
+
+  @Override
+  public void resumeClientTrusted(X509Certificate[] chain, SSLEngine engine)
+      throws CertificateException {
+    if (chains instanceof ResumableX509ExtendedTrustManager resumable) {
+      resumable.resumeClientTrusted(chain, engine);
+    }
+  }
+
+  @Override
+  public void resumeServerTrusted(X509Certificate[] chain, SSLEngine engine)
+      throws CertificateException {
+    if (chains instanceof ResumableX509ExtendedTrustManager resumable) {
+      resumable.resumeServerTrusted(chain, engine);
+    }
   }
 
   @Override

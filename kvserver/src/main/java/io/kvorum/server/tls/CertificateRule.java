@@ -2,6 +2,7 @@ package io.kvorum.server.tls;
 
 import io.kvorum.server.config.MemberConfig.TlsConfig;
 import io.netty.handler.ssl.OpenSslCertificateException;
+import io.netty.handler.ssl.ResumableX509ExtendedTrustManager;
 import java.math.BigInteger;
 import java.net.Socket;
 import java.security.cert.CertPathValidatorException;
@@ -19,8 +20,9 @@ import javax.net.ssl.X509ExtendedTrustManager;
 
 /// Decides whose certificates one side accepts. A certificate must lead to a trusted authority,
 /// must not be revoked, and must have an allowed name if the settings list any. The rule is the
-/// same for connections in both directions, as in etcd.
-final class CertificateRule extends X509ExtendedTrustManager {
+/// same for connections in both directions, as in etcd, and for resumed sessions.
+final class CertificateRule extends X509ExtendedTrustManager
+    implements ResumableX509ExtendedTrustManager {
   // BoringSSL's codes for why a certificate is refused. The other end gets the alert that belongs
   // to it. Without a code, it would learn of an internal error.
   private static final int EXPIRED = 10;
@@ -41,11 +43,11 @@ final class CertificateRule extends X509ExtendedTrustManager {
 
   /// What is remembered of an accepted chain.
   ///
-  /// @param expiry when the first of its certificates expires
+  /// @param expiry when the first of its certificates, or the next trusted CA, expires
   /// @param names those of its first certificate
   private record Accepted(Instant expiry, CertificateNames names) {}
 
-  /// @param authorities the JDK's check that a certificate leads to a trusted authority
+  /// @param authorities checks that a certificate leads to a trusted authority
   /// @param revoked the serial numbers of revoked certificates, of whatever authority
   CertificateRule(
       X509ExtendedTrustManager authorities, Set<BigInteger> revoked, TlsConfig.Trust trust) {
@@ -83,8 +85,9 @@ final class CertificateRule extends X509ExtendedTrustManager {
 
   /// Checks the chain of a client, of which nothing depends on the connection.
   private void checkClient(X509Certificate[] chain, Check byAuthority) throws CertificateException {
+    Instant now = Instant.now();
     Accepted earlier = accepted.get(List.of(chain));
-    if (earlier != null && earlier.expiry().isAfter(Instant.now())) {
+    if (earlier != null && earlier.expiry().isAfter(now)) {
       return;
     }
     check(chain, byAuthority);
@@ -92,8 +95,9 @@ final class CertificateRule extends X509ExtendedTrustManager {
       accepted.clear();
     }
     Instant expiry =
-        Stream.of(chain)
+        Stream.concat(Stream.of(chain), Stream.of(getAcceptedIssuers()))
             .map(certificate -> certificate.getNotAfter().toInstant())
+            .filter(end -> !end.isBefore(now))
             .min(Instant::compareTo)
             .orElse(Instant.MIN);
     accepted.put(List.of(chain), new Accepted(expiry, CertificateNames.of(chain[0])));
@@ -194,6 +198,19 @@ final class CertificateRule extends X509ExtendedTrustManager {
   public void checkServerTrusted(X509Certificate[] chain, String exchange, SSLEngine engine)
       throws CertificateException {
     check(chain, () -> authorities.checkServerTrusted(chain, exchange, engine));
+  }
+
+  @Override
+  public void resumeClientTrusted(X509Certificate[] chain, SSLEngine engine)
+      throws CertificateException {
+    checkClientTrusted(chain, chain[0].getPublicKey().getAlgorithm());
+  }
+
+  /// A session is resumed only with the same host, so its name needs no second check.
+  @Override
+  public void resumeServerTrusted(X509Certificate[] chain, SSLEngine engine)
+      throws CertificateException {
+    checkServerTrusted(chain, "UNKNOWN");
   }
 
   @Override

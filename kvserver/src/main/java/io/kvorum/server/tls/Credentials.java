@@ -1,6 +1,7 @@
 package io.kvorum.server.tls;
 
 import com.google.protobuf.ByteString;
+import io.kvorum.client.tls.CertificateVerifier;
 import io.kvorum.client.tls.HostnameTrustManager;
 import io.kvorum.client.tls.Pem;
 import io.kvorum.server.config.MemberConfig.TlsConfig;
@@ -40,7 +41,6 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManager;
 import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509ExtendedTrustManager;
-import org.jspecify.annotations.Nullable;
 
 /// What the files of one side contained when they were read: certificates, keys, authorities and
 /// revocation list. New files lead to new credentials, and these never change.
@@ -121,31 +121,22 @@ final class Credentials {
     return files.getOrDefault(file, ByteString.EMPTY).toByteArray();
   }
 
-  private X509ExtendedTrustManager authorities() throws IOException, GeneralSecurityException {
+  private X509ExtendedTrustManager authorities() throws GeneralSecurityException {
+    if (config.selfSigned().isEmpty() && config.trust().authorities().isPresent()) {
+      List<X509Certificate> roots = Pem.certificates(content(config.trust().authorities().get()));
+      return new CertificateVerifier(() -> roots);
+    }
     TrustManagerFactory factory =
         config.selfSigned().isPresent()
             ? InsecureTrustManagerFactory.INSTANCE
             : TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
-    factory.init(trusted());
+    factory.init((KeyStore) null); // the CAs of the JDK
     for (TrustManager manager : factory.getTrustManagers()) {
       if (manager instanceof X509ExtendedTrustManager certificates) {
         return certificates;
       }
     }
     throw new GeneralSecurityException("this JDK cannot check certificates");
-  }
-
-  /// Returns the authorities of the file; `null` means those of the JDK.
-  private @Nullable KeyStore trusted() throws IOException, GeneralSecurityException {
-    if (config.trust().authorities().isEmpty()) {
-      return null;
-    }
-    KeyStore store = emptyStore();
-    for (X509Certificate authority :
-        Pem.certificates(content(config.trust().authorities().get()))) {
-      store.setCertificateEntry(Integer.toString(store.size()), authority);
-    }
-    return store;
   }
 
   private static KeyStore emptyStore() throws IOException, GeneralSecurityException {

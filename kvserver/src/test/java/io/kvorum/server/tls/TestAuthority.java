@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.KeyPairGenerator;
 import java.security.spec.ECGenParameterSpec;
+import java.time.Instant;
 import java.util.Date;
 import java.util.List;
 import java.util.Optional;
@@ -103,9 +104,19 @@ public final class TestAuthority {
 
   /// Returns the settings of a client that presents a certificate, and trusts this authority.
   public SSLContext contextOf(String commonName) throws Exception {
+    return contextOf(certificateOf(commonName));
+  }
+
+  /// Like [#contextOf(String)], with a certificate that is valid until `expiry`.
+  SSLContext contextOf(String commonName, Instant expiry) throws Exception {
+    return contextOf(
+        new CertificateBuilder().subject("CN=" + commonName).notAfter(expiry).buildIssuedBy(root));
+  }
+
+  private SSLContext contextOf(X509Bundle presented) throws Exception {
     SSLContext context = SSLContext.getInstance("TLS");
     context.init(
-        certificateOf(commonName).toKeyManagerFactory().getKeyManagers(),
+        presented.toKeyManagerFactory().getKeyManagers(),
         root.toTrustManagerFactory().getTrustManagers(),
         null);
     return context;

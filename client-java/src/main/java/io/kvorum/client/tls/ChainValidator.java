@@ -1,0 +1,200 @@
+package io.kvorum.client.tls;
+
+import java.io.IOException;
+import java.security.AlgorithmParameters;
+import java.security.GeneralSecurityException;
+import java.security.cert.CertPathBuilder;
+import java.security.cert.CertPathBuilderException;
+import java.security.cert.CertStore;
+import java.security.cert.CertificateException;
+import java.security.cert.CollectionCertStoreParameters;
+import java.security.cert.PKIXBuilderParameters;
+import java.security.cert.PKIXCertPathBuilderResult;
+import java.security.cert.TrustAnchor;
+import java.security.cert.X509CertSelector;
+import java.security.cert.X509Certificate;
+import java.security.spec.PSSParameterSpec;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.Date;
+import java.util.List;
+import java.util.Locale;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/// Validates certificate chains by the rules of Go's `crypto/x509`, which etcd uses (decision 44).
+///
+/// The JDK builds and validates the path (RFC 5280). It treats a root as just a name and a key, so
+/// this class adds the root's validity and constraints. It also rejects SHA-1, and applies the
+/// extended key usage of every CA. Like Go, it ignores the key usage of the leaf.
+final class ChainValidator {
+  private static final String ANY_USAGE = "2.5.29.37.0";
+  private static final String NAME_CONSTRAINTS = "2.5.29.30";
+  private static final int KEY_CERT_SIGN = 5;
+  private static final int DNS_NAME = 2;
+
+  /// The kinds of names that constraints apply to: email address, DNS name, URI and IP address.
+  private static final List<Integer> CONSTRAINED_NAMES = List.of(1, DNS_NAME, 6, 7);
+
+  private ChainValidator() {}
+
+  /// @param chain the leaf, followed by intermediate CAs in any order
+  /// @param usage the OID of the extended key usage that the chain must permit
+  /// @throws CertificateException if there is no valid path to any of the roots
+  static void validate(List<X509Certificate> chain, List<X509Certificate> roots, String usage)
+      throws CertificateException {
+    X509Certificate leaf = chain.get(0);
+    if (roots.contains(leaf)) {
+      checkPath(List.of(leaf), usage);
+      return;
+    }
+    // An expired chain is built as of its last valid moment, so that checkPath can report the
+    // expiry instead of an unknown CA.
+    Instant now = Instant.now();
+    List<X509Certificate> candidates = new ArrayList<>(roots);
+    CertificateException rejection = null;
+    for (Instant time : Stream.of(now, nearestValidTime(chain, now)).distinct().toList()) {
+      while (!candidates.isEmpty()) {
+        List<X509Certificate> path;
+        try {
+          path = buildPath(chain, candidates, time);
+        } catch (GeneralSecurityException e) {
+          break; // there is no path to the remaining roots
+        }
+        try {
+          checkPath(path, usage);
+          return;
+        } catch (CertificateException e) {
+          rejection = e;
+          candidates.removeIf(path.get(path.size() - 1)::equals); // another root may share its key
+        }
+      }
+    }
+    throw rejection != null
+        ? rejection
+        : new CertificateException(
+            new CertPathBuilderException("there is no valid certification path to a trusted CA"));
+  }
+
+  private static Instant nearestValidTime(List<X509Certificate> chain, Instant now) {
+    List<Instant> starts = new ArrayList<>(List.of(now));
+    chain.forEach(certificate -> starts.add(certificate.getNotBefore().toInstant()));
+    List<Instant> ends = new ArrayList<>(List.of(Collections.max(starts)));
+    chain.forEach(certificate -> ends.add(certificate.getNotAfter().toInstant()));
+    return Collections.min(ends);
+  }
+
+  /// Returns a path that begins with the leaf and ends with one of the roots.
+  private static List<X509Certificate> buildPath(
+      List<X509Certificate> chain, List<X509Certificate> roots, Instant time)
+      throws GeneralSecurityException {
+    X509CertSelector target = new X509CertSelector();
+    target.setCertificate(chain.get(0));
+    PKIXBuilderParameters parameters =
+        new PKIXBuilderParameters(
+            roots.stream().map(root -> new TrustAnchor(root, null)).collect(Collectors.toSet()),
+            target);
+    parameters.setRevocationEnabled(false);
+    parameters.setPolicyQualifiersRejected(false);
+    parameters.setDate(Date.from(time));
+    parameters.addCertStore(
+        CertStore.getInstance("Collection", new CollectionCertStoreParameters(chain)));
+    PKIXCertPathBuilderResult result =
+        (PKIXCertPathBuilderResult) CertPathBuilder.getInstance("PKIX").build(parameters);
+    List<X509Certificate> path = new ArrayList<>();
+    result.getCertPath().getCertificates().forEach(link -> path.add((X509Certificate) link));
+    if (path.isEmpty()) { // the leaf has the name and the key of a root
+      throw new CertPathBuilderException("the certificate is not issued by a trusted CA");
+    }
+    path.add(result.getTrustAnchor().getTrustedCert());
+    return path;
+  }
+
+  private static void checkPath(List<X509Certificate> path, String usage)
+      throws CertificateException {
+    X509Certificate root = path.get(path.size() - 1);
+    List<X509Certificate> issued = path.subList(0, path.size() - 1);
+    if (root.hasUnsupportedCriticalExtension()) {
+      throw rejected(root, "has an unsupported critical extension");
+    }
+    for (X509Certificate certificate : issued) {
+      if (hasWeakSignature(certificate)) {
+        throw rejected(certificate, "is signed with an insecure algorithm (SHA-1 or older)");
+      }
+      checkNameConstraints(root, certificate);
+    }
+    if (!issued.isEmpty()) {
+      checkMayIssue(root, issued.size() - 1);
+    }
+    for (X509Certificate certificate : path) {
+      List<String> usages = certificate.getExtendedKeyUsage();
+      if (usages != null && !usages.contains(usage) && !usages.contains(ANY_USAGE)) {
+        throw rejected(certificate, "has an extended key usage that does not permit this use");
+      }
+    }
+    // Last, because open connections outlive an expiry, but no other rejection.
+    for (X509Certificate certificate : path) {
+      certificate.checkValidity();
+    }
+  }
+
+  private static void checkMayIssue(X509Certificate root, int intermediates)
+      throws CertificateException {
+    if (root.getVersion() < 3) {
+      return; // it has no extensions
+    }
+    boolean[] keyUsage = root.getKeyUsage();
+    if (root.getBasicConstraints() < 0 || (keyUsage != null && !keyUsage[KEY_CERT_SIGN])) {
+      throw rejected(root, "may not sign certificates");
+    }
+    if (intermediates > root.getBasicConstraints()) {
+      throw rejected(root, "has a path length constraint that the chain exceeds");
+    }
+  }
+
+  private static void checkNameConstraints(X509Certificate root, X509Certificate certificate)
+      throws CertificateException {
+    if (root.getExtensionValue(NAME_CONSTRAINTS) == null) {
+      return;
+    }
+    Collection<List<?>> names = certificate.getSubjectAlternativeNames();
+    for (List<?> name : names == null ? List.<List<?>>of() : names) {
+      if (name.get(0) instanceof Integer kind
+          && CONSTRAINED_NAMES.contains(kind)
+          && !permits(root, kind, String.valueOf(name.get(1)))) {
+        throw rejected(root, "has name constraints that do not permit " + name.get(1));
+      }
+    }
+  }
+
+  private static boolean permits(X509Certificate ca, int kind, String name) {
+    X509CertSelector selector = new X509CertSelector();
+    try {
+      // The selector cannot parse wildcards and underscores, so a placeholder stands in for them.
+      selector.addPathToName(kind, kind == DNS_NAME ? name.replaceAll("[*_]", "x--x") : name);
+    } catch (IOException e) {
+      return false;
+    }
+    return selector.match(ca);
+  }
+
+  private static boolean hasWeakSignature(X509Certificate certificate) throws CertificateException {
+    String algorithm = certificate.getSigAlgName().toUpperCase(Locale.ROOT);
+    if (algorithm.equals("RSASSA-PSS")) {
+      try {
+        AlgorithmParameters parameters = AlgorithmParameters.getInstance(algorithm);
+        parameters.init(certificate.getSigAlgParams());
+        algorithm = parameters.getParameterSpec(PSSParameterSpec.class).getDigestAlgorithm();
+      } catch (IOException | GeneralSecurityException e) {
+        throw new CertificateException("malformed signature parameters", e);
+      }
+    }
+    return algorithm.matches("(MD[25]|SHA-?1)(WITH.*)?");
+  }
+
+  private static CertificateException rejected(X509Certificate certificate, String reason) {
+    return new CertificateException(certificate.getSubjectX500Principal() + " " + reason);
+  }
+}
