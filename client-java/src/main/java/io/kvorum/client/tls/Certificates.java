@@ -6,6 +6,8 @@ import io.grpc.util.AdvancedTlsX509KeyManager;
 import io.grpc.util.AdvancedTlsX509TrustManager;
 import io.grpc.util.AdvancedTlsX509TrustManager.Verification;
 import io.netty.handler.ssl.SslContext;
+import io.netty.handler.ssl.SslContextBuilder;
+import io.netty.handler.ssl.SslProvider;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
 import java.nio.file.Files;
@@ -77,7 +79,9 @@ public final class Certificates {
       lastSeen = inUse;
       use(inUse);
       context =
-          GrpcSslContexts.forClient()
+          (needsJdkEngine()
+                  ? GrpcSslContexts.configure(SslContextBuilder.forClient(), SslProvider.JDK)
+                  : GrpcSslContexts.forClient())
               .trustManager(trustManager())
               .keyManager(own)
               .sessionTimeout(SESSION_SECONDS)
@@ -85,6 +89,13 @@ public final class Certificates {
     } catch (IOException | GeneralSecurityException e) {
       throw new IllegalArgumentException(e.getMessage(), e);
     }
+  }
+
+  private boolean needsJdkEngine() throws GeneralSecurityException {
+    return roots.stream().anyMatch(KeyTypes::hasJdkOnlyKey)
+        || (settings.certificate().isPresent()
+            && KeyTypes.needsJdkEngine(
+                parsed(settings.certificate().get(), inUse, Pem::certificates).get(0)));
   }
 
   private TrustManager trustManager() throws IOException, GeneralSecurityException {
@@ -160,6 +171,7 @@ public final class Certificates {
         throw new GeneralSecurityException(
             settings.key().get() + ": the private key does not belong to the certificate");
       }
+      KeyTypes.checkSupported(chain.get(0));
       own.updateIdentityCredentials(chain.toArray(X509Certificate[]::new), key);
     }
     roots = List.copyOf(trusted);

@@ -46,6 +46,7 @@ final class ChainValidator {
   static void validate(List<X509Certificate> chain, List<X509Certificate> roots, String usage)
       throws CertificateException {
     X509Certificate leaf = chain.get(0);
+    KeyTypes.checkSupported(leaf);
     if (roots.contains(leaf)) {
       checkPath(List.of(leaf), usage);
       return;

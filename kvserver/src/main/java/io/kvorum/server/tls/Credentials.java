@@ -3,6 +3,7 @@ package io.kvorum.server.tls;
 import com.google.protobuf.ByteString;
 import io.kvorum.client.tls.CertificateVerifier;
 import io.kvorum.client.tls.HostnameTrustManager;
+import io.kvorum.client.tls.KeyTypes;
 import io.kvorum.client.tls.Pem;
 import io.kvorum.server.config.MemberConfig.TlsConfig;
 import io.kvorum.server.config.MemberConfig.TlsConfig.KeyPair;
@@ -26,7 +27,6 @@ import java.security.cert.CertificateFactory;
 import java.security.cert.X509CRL;
 import java.security.cert.X509CRLEntry;
 import java.security.cert.X509Certificate;
-import java.security.interfaces.ECPublicKey;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -41,6 +41,7 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManager;
 import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509ExtendedTrustManager;
+import org.jspecify.annotations.Nullable;
 
 /// What the files of one side contained when they were read: certificates, keys, authorities and
 /// revocation list. New files lead to new credentials, and these never change.
@@ -50,8 +51,6 @@ final class Credentials {
   /// The form in which the JDK and Netty hold keys in memory. The JDK's default, PKCS12, encrypts
   /// each of them with 10,000 rounds of hashing, which took half a second of a start.
   private static final String KEY_STORE = "JKS";
-
-  private static final int P_521_BITS = 521;
 
   /// The suites of TLS 1.3. The settings list only those of TLS 1.2.
   private static final List<String> TLS_1_3_SUITES =
@@ -64,23 +63,29 @@ final class Credentials {
 
   private final Map<Path, ByteString> files;
   private final TlsConfig config;
+  private final List<String> protocols;
+  private final SslProvider provider;
   private final CertificateRule rule;
   private final Optional<Identity> presented;
   private final Optional<Identity> presentedWhenDialling;
   private final Optional<SslContext> accepting;
   private final SslContext dialling;
+  private volatile @Nullable Credentials jdkFallback;
 
   /// A certificate chain and its private key.
   @SuppressWarnings("ArrayRecordComponent") // never compared
   private record Identity(PrivateKey key, X509Certificate[] chain) {}
 
-  private Credentials(Map<Path, ByteString> files, TlsConfig config, List<String> protocols)
+  private Credentials(
+      Map<Path, ByteString> files, TlsConfig config, List<String> protocols, SslProvider preferred)
       throws IOException, GeneralSecurityException {
     this.files = files;
     this.config = config;
+    this.protocols = protocols;
     this.rule = new CertificateRule(authorities(), revoked(), config.trust());
     this.presented = identity(config.presented());
     this.presentedWhenDialling = identity(config.presentedWhenDialling());
+    this.provider = needsJdkEngine() ? SslProvider.JDK : preferred;
     this.accepting =
         presented.isPresent()
             ? Optional.of(contextOf(presented.get(), protocols))
@@ -110,11 +115,15 @@ final class Credentials {
   /// Returns the credentials that these files contain.
   ///
   /// @param protocols the names of the protocols that are spoken on accepted connections
-  /// @throws GeneralSecurityException if a file is malformed, or a key does not match its
-  ///   certificate
+  /// @throws GeneralSecurityException if a file is malformed, or a key is unsupported or does not
+  ///   match its certificate
   static Credentials of(Map<Path, ByteString> files, TlsConfig config, List<String> protocols)
       throws IOException, GeneralSecurityException {
-    return new Credentials(files, config, protocols);
+    return new Credentials(
+        files,
+        config,
+        protocols,
+        OpenSsl.isAvailable() ? SslProvider.OPENSSL_REFCNT : SslProvider.JDK);
   }
 
   private byte[] content(Path file) {
@@ -164,6 +173,7 @@ final class Credentials {
       return Optional.empty();
     }
     List<X509Certificate> chain = Pem.certificates(content(pair.get().certificate()));
+    KeyTypes.checkSupported(chain.getFirst());
     PrivateKey key = Pem.privateKey(content(pair.get().key()));
     if (!Pem.isKeyOf(key, chain.getFirst())) {
       throw new GeneralSecurityException(
@@ -201,11 +211,7 @@ final class Credentials {
 
   private SslContext build(SslContextBuilder builder) throws IOException {
     TlsConfig.Protocols protocols = config.protocols();
-    builder
-        .sslProvider(
-            OpenSsl.isAvailable() && !isOnP521() ? SslProvider.OPENSSL_REFCNT : SslProvider.JDK)
-        .keyStoreType(KEY_STORE)
-        .protocols(protocols.versions());
+    builder.sslProvider(provider).keyStoreType(KEY_STORE).protocols(protocols.versions());
     if (!protocols.cipherSuites().isEmpty()) {
       List<String> suites = new ArrayList<>(TLS_1_3_SUITES);
       suites.addAll(protocols.cipherSuites());
@@ -216,16 +222,30 @@ final class Credentials {
     return context;
   }
 
-  /// Whether this member presents a key on the curve P-521, as etcd's `--auto-tls` makes them.
-  /// BoringSSL does not accept the signatures of such keys, and the others probably have some, too.
-  private boolean isOnP521() {
+  /// Whether this member's own certificates, or the keys of its CAs, rule out BoringSSL.
+  private boolean needsJdkEngine() {
     return Stream.of(presented, presentedWhenDialling)
-        .flatMap(Optional::stream)
-        .map(own -> own.chain()[0].getPublicKey())
-        .anyMatch(
-            key ->
-                key instanceof ECPublicKey point
-                    && point.getParams().getOrder().bitLength() == P_521_BITS);
+            .flatMap(Optional::stream)
+            .anyMatch(own -> KeyTypes.needsJdkEngine(own.chain()[0]))
+        || (config.trust().authorities().isPresent()
+            && Stream.of(rule.getAcceptedIssuers()).anyMatch(KeyTypes::hasJdkOnlyKey));
+  }
+
+  /// Returns the same credentials on the JDK's engine. They are built on first use.
+  Credentials onJdkEngine() {
+    if (provider == SslProvider.JDK) {
+      return this;
+    }
+    Credentials fallback = jdkFallback;
+    if (fallback == null) {
+      try {
+        fallback = new Credentials(files, config, protocols, SslProvider.JDK);
+      } catch (IOException | GeneralSecurityException e) {
+        throw new IllegalStateException("the JDK's engine cannot use the certificates", e);
+      }
+      jdkFallback = fallback; // a race only builds them twice
+    }
+    return fallback;
   }
 
   /// Whether the credentials were read from files with these contents.

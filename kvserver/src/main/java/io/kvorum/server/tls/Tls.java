@@ -11,11 +11,13 @@ import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.ssl.ApplicationProtocolNames;
 import io.netty.handler.ssl.NotSslRecordException;
+import io.netty.handler.ssl.ReferenceCountedOpenSslEngine;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.util.AttributeKey;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.channels.Channels;
 import java.nio.channels.ClosedChannelException;
@@ -67,6 +69,7 @@ public final class Tls implements AutoCloseable {
   private final ScheduledExecutorService renewals;
   private final Map<Channel, Identified> identified = new ConcurrentHashMap<>();
   private final AtomicLong rejectedConnections = new AtomicLong();
+  private final EngineFallback fallback = new EngineFallback();
   private volatile Credentials credentials;
   private volatile boolean hasUnusableFiles;
 
@@ -141,8 +144,9 @@ public final class Tls implements AutoCloseable {
     Credentials used = credentials;
     return watched(
         used,
-        used.dialling().newHandler(channel.alloc(), host, port, handshakes),
+        onEngineFor(host, used).dialling().newHandler(channel.alloc(), host, port, handshakes),
         channel,
+        host,
         Presenter.SERVER);
   }
 
@@ -203,12 +207,22 @@ public final class Tls implements AutoCloseable {
   /// Returns the handler that makes the handshake of an accepted connection.
   SslHandler handshake(Channel channel, Executor handshakes) {
     Credentials used = credentials;
+    String host =
+        channel.remoteAddress() instanceof InetSocketAddress remote ? remote.getHostString() : "";
     return watched(
-        used, used.accepting().newHandler(channel.alloc(), handshakes), channel, Presenter.CLIENT);
+        used,
+        onEngineFor(host, used).accepting().newHandler(channel.alloc(), handshakes),
+        channel,
+        host,
+        Presenter.CLIENT);
+  }
+
+  private Credentials onEngineFor(String host, Credentials used) {
+    return fallback.selectsJdk(host) ? used.onJdkEngine() : used;
   }
 
   private SslHandler watched(
-      Credentials used, SslHandler handler, Channel channel, Presenter presenter) {
+      Credentials used, SslHandler handler, Channel channel, String host, Presenter presenter) {
     handler.setHandshakeTimeoutMillis(HANDSHAKE.toMillis());
     var _ =
         handler
@@ -216,8 +230,15 @@ public final class Tls implements AutoCloseable {
             .addListener(
                 done -> {
                   if (done.isSuccess()) {
-                    remember(channel, new Identified(chainOf(handler), presenter), used);
-                  } else if (presenter == Presenter.CLIENT) {
+                    X509Certificate[] chain = chainOf(handler);
+                    if (!(handler.engine() instanceof ReferenceCountedOpenSslEngine)) {
+                      fallback.onSuccess(host, chain);
+                    }
+                    remember(channel, new Identified(chain, presenter), used);
+                    return;
+                  }
+                  fallback.onFailure(host, done.cause());
+                  if (presenter == Presenter.CLIENT) {
                     rejected(channel, reasonOf(done.cause()));
                   } else if (channel.isRegistered()) { // else it was never connected
                     // The next handlers report it, and learn of the reason before the end.

@@ -5,8 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kvorum.server.tls.TestAuthority.Engine;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
-import io.netty.channel.ChannelHandlerContext;
-import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
@@ -65,7 +63,7 @@ class ResumptionTest {
                 new ChannelInitializer<>() {
                   @Override
                   protected void initChannel(Channel channel) {
-                    channel.pipeline().addLast(tls.accepting(Runnable::run), new Echo());
+                    channel.pipeline().addLast(tls.accepting(Runnable::run), new EchoHandler());
                   }
                 })
             .bind("127.0.0.1", 0)
@@ -81,18 +79,6 @@ class ResumptionTest {
       return socket.getInputStream().read() == 7;
     } catch (IOException _) {
       return false;
-    }
-  }
-
-  private static final class Echo extends ChannelInboundHandlerAdapter {
-    @Override
-    public void channelRead(ChannelHandlerContext context, Object message) {
-      var _ = context.writeAndFlush(message);
-    }
-
-    @Override
-    public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-      var _ = context.close();
     }
   }
 }

@@ -66,7 +66,15 @@ public final class TestAuthority {
   ///
   /// @param hosts the names and addresses for which it is valid
   public TlsConfig.KeyPair issue(String commonName, String... hosts) throws Exception {
-    X509Bundle issued = certificateOf(commonName, hosts);
+    return write(commonName, certificateOf(commonName, hosts));
+  }
+
+  /// Issues a certificate with the key type and the extensions of `template`.
+  TlsConfig.KeyPair issue(String commonName, CertificateBuilder template) throws Exception {
+    return write(commonName, template.subject("CN=" + commonName).buildIssuedBy(root));
+  }
+
+  private TlsConfig.KeyPair write(String commonName, X509Bundle issued) throws Exception {
     Path certificate = directory.resolve(commonName + ".pem");
     Path key = directory.resolve(commonName + "-key.pem");
     Files.writeString(certificate, issued.getCertificatePathPEM());

@@ -173,12 +173,6 @@ class RejectedConnectionsTest {
               "Client sent an HTTP request to an HTTPS server.",
               "the client speaks plain text, but this port requires TLS"),
           new Mistake(
-              "no certificate",
-              listener,
-              presenting(),
-              "certificate_required" + orLost,
-              "certificate"),
-          new Mistake(
               "an expired certificate",
               listener,
               presenting(AUTHORITY.issueExpired("user", NAME)),
@@ -190,7 +184,14 @@ class RejectedConnectionsTest {
               listener,
               presenting(new Authority("authority").issue("user", NAME)),
               "unknown_ca" + orLost,
-              "the certificate of CN=user is not accepted"));
+              "the certificate of CN=user is not accepted"),
+          // Last, because the next handshake uses the JDK's engine, whose alerts say less.
+          new Mistake(
+              "no certificate",
+              listener,
+              presenting(),
+              "certificate_required" + orLost,
+              "certificate"));
     } catch (GeneralSecurityException e) {
       throw new IllegalStateException(e);
     }
