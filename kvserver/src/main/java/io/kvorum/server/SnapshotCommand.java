@@ -187,6 +187,13 @@ public final class SnapshotCommand {
     long revision =
         new BackupRestore(file, digest, raise, target)
             .run(LogOptions.defaults(System::nanoTime), progress);
+    if (raise == 0) {
+      System.err.println(
+          "Warning: existing watchers and caches that have seen a later revision than "
+              + revision
+              + " will silently miss changes. Restart those clients, or restore every member with"
+              + " --bump-revision 1000000000 --mark-compacted.");
+    }
     System.err.println(
         "restored " + file + " to " + target.dataDirectory() + ", at revision " + revision);
   }

@@ -24,17 +24,6 @@ public final class Alarms {
     this.raised = raised;
   }
 
-  /// The alarms of a list from the API. Entries of unknown types are left out.
-  static Alarms of(List<AlarmMember> listed) {
-    Alarms alarms = NONE;
-    for (AlarmMember alarm : listed) {
-      if (alarm.getAlarm() != AlarmType.NONE && alarm.getAlarm() != AlarmType.UNRECOGNIZED) {
-        alarms = alarms.with(new Alarm(new MemberId(alarm.getMemberID()), alarm.getAlarm()));
-      }
-    }
-    return alarms;
-  }
-
   /// One raised alarm.
   record Alarm(MemberId member, AlarmType type) implements Comparable<Alarm> {
     private static final Comparator<Alarm> ORDER =

@@ -2,7 +2,6 @@ package io.kvorum.server.apply;
 
 import com.google.protobuf.ByteString;
 import io.kvorum.mvcc.ApplyBatch;
-import io.kvorum.proto.etcd.AlarmMember;
 import io.kvorum.proto.storage.ClusterVersion;
 import io.kvorum.proto.storage.Member;
 import io.kvorum.proto.storage.Membership;
@@ -61,14 +60,5 @@ public record ClusterState(Alarms alarms, Membership membership, Optional<Cluste
   /// members.
   public static void found(ApplyBatch batch, List<Member> members) {
     batch.putMeta(StoredFact.MEMBERSHIP.key(), MembershipCommands.founded(members).toByteString());
-  }
-
-  /// Like [#found(ApplyBatch, List)], for a cluster that begins with the alarms of another one.
-  public static void found(ApplyBatch batch, List<Member> members, List<AlarmMember> raised) {
-    found(batch, members);
-    Alarms alarms = Alarms.of(raised);
-    if (!alarms.isEmpty()) {
-      batch.putMeta(StoredFact.ALARMS.key(), alarms.encode());
-    }
   }
 }

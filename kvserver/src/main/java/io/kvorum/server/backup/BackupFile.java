@@ -4,7 +4,6 @@ import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Parser;
 import com.google.protobuf.UnsafeByteOperations;
-import io.kvorum.proto.etcd.AlarmMember;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.foreign.Arena;
@@ -262,13 +261,6 @@ public final class BackupFile implements AutoCloseable {
   /// The storage version, such as `3.7.0`; empty in files of old releases.
   String storageVersion() throws DamagedBackup {
     return new String(value(Bucket.META, "storageVersion"), StandardCharsets.ISO_8859_1);
-  }
-
-  /// The raised alarms. They may be those of members that the new cluster does not have.
-  public List<AlarmMember> alarms() throws DamagedBackup {
-    List<AlarmMember> alarms = new ArrayList<>();
-    forEach(Bucket.ALARM, (key, _) -> alarms.add(parse(key, AlarmMember.parser())));
-    return alarms;
   }
 
   /// Takes the pages that were read so far out of the resident memory of the process. They can

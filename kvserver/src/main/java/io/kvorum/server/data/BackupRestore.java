@@ -106,7 +106,8 @@ public record BackupRestore(Path file, DigestRule digest, long revisionRaise, Ta
         RestoredStore.create(
             directory.database(), options, backup, compacted, RESTORED.index(), progress)) {
       ApplyBatch batch = store.newBatch();
-      ClusterState.found(batch, foundation.members(), backup.alarms());
+      // The alarms of the backup are dropped: they describe members of another cluster.
+      ClusterState.found(batch, foundation.members());
       var _ = batch.commit(RESTORED.index(), RESTORED.term());
       return store.head();
     }

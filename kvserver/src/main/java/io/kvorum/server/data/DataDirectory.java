@@ -37,6 +37,9 @@ final class DataDirectory implements AutoCloseable {
   /// file, and refuses one in which no such file has a name that it can parse (decision 41).
   static final String ETCD_GUARD = "kvorum.wal";
 
+  /// Exists at the root of every ext4 file system. It is never read, counted or deleted.
+  static final String LOST_AND_FOUND = "lost+found";
+
   private static final String WAL = "wal";
   private static final String DATABASE = "db";
   private static final Pattern INSTALLED = Pattern.compile(DATABASE + "-[0-9a-f]{16}");
@@ -111,7 +114,7 @@ final class DataDirectory implements AutoCloseable {
               StoreIdentity.State.FOUNDING);
       directory = new DataDirectory(member, wal, lockFile, identity, Optional.of(foundation));
       identity.writeInto(member);
-      SnapshotFolder.deleteTree(wal);
+      clear(wal);
       SnapshotFolder.deleteTree(directory.database());
     } else {
       directory = new DataDirectory(member, wal, lockFile, known.get(), Optional.empty());
@@ -124,6 +127,18 @@ final class DataDirectory implements AutoCloseable {
     guardAgainstEtcd(member.resolve(WAL)); // where an etcd without --wal-dir looks
     restrict(wal);
     return directory;
+  }
+
+  /// Deletes the content of a directory that may be a mount point or a symbolic link, except for
+  /// [#LOST_AND_FOUND].
+  static void clear(Path directory) throws IOException {
+    if (Files.isDirectory(directory)) {
+      try (Stream<Path> entries = Files.list(directory)) {
+        for (Path entry : entries.filter(path -> !path.endsWith(LOST_AND_FOUND)).toList()) {
+          SnapshotFolder.deleteTree(entry);
+        }
+      }
+    }
   }
 
   /// Creates a log directory and its [#ETCD_GUARD] durably, unless they exist.
@@ -205,7 +220,7 @@ final class DataDirectory implements AutoCloseable {
     }
     try (Stream<Path> entries = Files.list(dataDirectory)) {
       entries
-          .filter(entry -> !entry.equals(member))
+          .filter(entry -> !entry.equals(member) && !entry.endsWith(LOST_AND_FOUND))
           .sorted()
           .forEach(
               entry ->
@@ -320,7 +335,7 @@ final class DataDirectory implements AutoCloseable {
       return false;
     }
     try (Stream<Path> entries = Files.list(directory)) {
-      return entries.anyMatch(entry -> !entry.endsWith(ETCD_GUARD));
+      return entries.anyMatch(entry -> !entry.endsWith(ETCD_GUARD) && !entry.endsWith(LOST_AND_FOUND));
     }
   }
 

@@ -157,7 +157,7 @@ class BackupRestoreTest {
   }
 
   @Test
-  void leasesUsersAndAlarms_restored_areThere() throws Exception {
+  void leasesUsersAndAlarms_restored_onlyTheAlarmsAreDropped() throws Exception {
     UnknownFieldSet.Builder lease = UnknownFieldSet.newBuilder();
     lease.mergeVarintField(1, 7).mergeVarintField(2, 60);
     User root = User.newBuilder().setName(ByteString.copyFromUtf8("root")).addRoles("root").build();
@@ -179,8 +179,25 @@ class BackupRestoreTest {
       assertThat(auth.isEnabled()).isTrue();
       assertThat(auth.revision()).isEqualTo(9);
       assertThat(auth.users()).containsExactly(root);
-      assertThat(ClusterState.stored(store::meta).alarms().all()).containsExactly(alarm);
+      assertThat(ClusterState.stored(store::meta).alarms().all()).isEmpty();
     }
+  }
+
+  @Test
+  void mountPoints_restoredOrBootstrapped_keepLostAndFound() throws Exception {
+    Path inData = Files.createDirectories(data.resolve("lost+found"));
+    Path inLog = Files.createDirectories(log.resolve("lost+found"));
+    Files.writeString(file, "not a backup");
+    assertThatThrownBy(this::restoreWithLog).isInstanceOf(DamagedBackup.class);
+    DataDirectory.open(
+            directory.resolve("new"), Optional.of(log), () -> Foundation.ofFounder("n1", CLUSTER))
+        .close();
+    var _ = new RandomHistory(3, 100).backup().writeTo(file);
+
+    assertThat(restoreWithLog()).isEqualTo(100);
+
+    assertThat(inData).isDirectory();
+    assertThat(inLog).isDirectory();
   }
 
   @Test

@@ -98,7 +98,7 @@ class SnapshotFilesTest {
 
     List<String> restore = ServerKind.restore();
     restore.addAll(List.of(file.toString(), "--data-dir=" + directory.resolve("restored")));
-    assertThat(run(restore)).contains("at revision 2");
+    assertThat(run(restore)).contains("at revision 2", "watchers", "--bump-revision");
   }
 
   /// Runs one of etcd's programs, and returns its output.
