@@ -18,6 +18,7 @@ import io.kvorum.server.config.ListenUrl;
 import io.kvorum.server.config.Words;
 import io.kvorum.server.data.BackupRestore;
 import io.kvorum.server.data.DataFailure;
+import io.kvorum.server.data.OfflineBackup;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
@@ -31,7 +32,8 @@ import java.util.TreeMap;
 
 /// `kvorum snapshot status` and `kvorum snapshot restore`, which work on files and need no running
 /// member. Flags, messages and exit statuses are those of etcdutl (spec/operations.md §4.6).
-/// `kvorum snapshot save` asks a member, so the launcher runs the client for it.
+/// `kvorum snapshot save` asks a member, so the launcher runs the client for it, unless
+/// `--data-dir` names the files of a stopped one.
 public final class SnapshotCommand {
   private static final int FAILED = 1;
   private static final int UNSUPPORTED = 4;
@@ -41,6 +43,7 @@ public final class SnapshotCommand {
       """
       Usage:
         kvorum snapshot save FILE                    write a backup of a running cluster ('kvorum ctl snapshot save --help')
+        kvorum snapshot save FILE --data-dir DIR     write a backup from the data directory of a stopped member
         kvorum snapshot status FILE                  check a backup, and show what it contains
         kvorum snapshot restore FILE --data-dir DIR  create the data directory of a new member from a backup
 
@@ -50,7 +53,7 @@ public final class SnapshotCommand {
   private static final List<Flag> FLAGS =
       List.of(
           Flag.text("write-out", "simple", "status: fields, json, simple or table").withLetter('w'),
-          Flag.text("data-dir", "", "The new data directory; <name>.etcd if it is not given"),
+          Flag.text("data-dir", "", "The data directory; for a restore, <name>.etcd by default"),
           Flag.text("wal-dir", "", "Another directory for the log"),
           Flag.text("name", "default", "The name of the new member"),
           Flag.text(
@@ -103,6 +106,7 @@ public final class SnapshotCommand {
         return 0;
       }
       switch (command) {
+        case "save" -> save(given);
         case "status" -> status(given);
         case "restore" -> restore(given);
         default ->
@@ -142,12 +146,16 @@ public final class SnapshotCommand {
     return text.toString();
   }
 
-  private static Path file(Given given) throws Failure {
+  private static String fileName(Given given) throws Failure {
     if (given.words().size() != 2) {
       throw new Failure(
           BAD_ARGUMENTS, "snapshot " + given.words().getFirst() + " requires exactly one argument");
     }
-    String name = given.words().getLast();
+    return given.words().getLast();
+  }
+
+  private static Path file(Given given) throws Failure {
+    String name = fileName(given);
     Path file = Path.of(name);
     if (!Files.exists(file)) {
       throw new Failure(FAILED, "stat " + name + ": no such file or directory");
@@ -156,6 +164,19 @@ public final class SnapshotCommand {
       throw new Failure(FAILED, name + " is not a regular file");
     }
     return file;
+  }
+
+  private static void save(Given given) throws IOException, DataFailure, Failure {
+    String name = fileName(given);
+    if (given.text("data-dir").isEmpty()) {
+      throw new Failure(BAD_ARGUMENTS, "--data-dir must name the directory of a stopped member");
+    }
+    NativeLibrary.loadEarly();
+    Optional<Path> log =
+        Optional.of(given.text("wal-dir")).filter(text -> !text.isEmpty()).map(Path::of);
+    new OfflineBackup(Path.of(given.text("data-dir")), log)
+        .saveTo(Path.of(name), LogOptions.defaults(System::nanoTime));
+    System.out.println("Snapshot saved at " + name);
   }
 
   private static void status(Given given) throws IOException, Failure {

@@ -250,7 +250,22 @@ final class DataDirectory implements AutoCloseable {
       throw e;
     }
     channel.close();
-    throw new DataFailure(
+    throw inUse(file);
+  }
+
+  /// Takes a shared lock, which needs no write permission, until the channel is closed.
+  static void lockShared(FileChannel channel, Path file) throws IOException, DataFailure {
+    try {
+      if (channel.tryLock(0, Long.MAX_VALUE, true) == null) {
+        throw inUse(file);
+      }
+    } catch (OverlappingFileLockException e) {
+      throw inUse(file);
+    }
+  }
+
+  private static DataFailure inUse(Path file) {
+    return new DataFailure(
         "data directory is in use by another process: cannot lock " + file.toAbsolutePath());
   }
 
@@ -330,7 +345,7 @@ final class DataDirectory implements AutoCloseable {
     lockFile.close();
   }
 
-  private static boolean hasEntries(Path directory) throws IOException {
+  static boolean hasEntries(Path directory) throws IOException {
     if (!Files.isDirectory(directory)) {
       return false;
     }
