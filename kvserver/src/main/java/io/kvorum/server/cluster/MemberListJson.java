@@ -70,7 +70,7 @@ public final class MemberListJson {
   /// Reads the page, and ignores unknown fields.
   ///
   /// @throws IOException if it is not such a list
-  static List<Member> read(String text) throws IOException {
+  public static List<Member> read(String text) throws IOException {
     List<Member> members = new ArrayList<>();
     try (JsonParser json = JSON.createParser(text)) {
       expect(json.nextToken() == JsonToken.START_ARRAY, "no list of members");

@@ -63,16 +63,11 @@ public record BackupRestore(Path file, DigestRule digest, long revisionRaise, Ta
               DataDirectory.open(folder.unfinished(), target.logDirectory(), () -> foundation)) {
         folder.claimLog();
         try {
-          revision = fill(directory, foundation, backup, progress);
+          revision = fill(directory, foundation, backup, revisionRaise, progress);
         } finally {
           backup.requireDigest();
         }
-        SegmentedLog.create(
-            DirectoryFiles.at(directory.wal()),
-            directory.identity().ofLog(),
-            logOptions,
-            new SnapshotMarker(RESTORED, ClusterState.votersOf(foundation.members())));
-        directory.founded();
+        createLog(directory, foundation, logOptions);
       }
       folder.complete();
       return revision;
@@ -92,8 +87,20 @@ public record BackupRestore(Path file, DigestRule digest, long revisionRaise, Ta
     }
   }
 
-  private long fill(
-      DataDirectory directory, Foundation foundation, BackupFile backup, LongConsumer progress)
+  /// Creates the log that follows a restored store. This completes the directory.
+  static void createLog(DataDirectory directory, Foundation foundation, LogOptions logOptions)
+      throws IOException {
+        SegmentedLog.create(
+            DirectoryFiles.at(directory.wal()),
+            directory.identity().ofLog(),
+            logOptions,
+            new SnapshotMarker(RESTORED, ClusterState.votersOf(foundation.members())));
+        directory.founded();
+  }
+
+  /// Creates the store from a backup, and returns its newest revision.
+  static long fill(
+      DataDirectory directory, Foundation foundation, BackupFile backup, long revisionRaise, LongConsumer progress)
       throws IOException {
     StoreOptions options =
         StoreOptions.defaults()

@@ -49,6 +49,13 @@ public record MemberFiles(
   ///
   /// @throws DataFailure if they cannot be used, or if a new member may not join its cluster
   public static MemberFiles open(MemberConfig config, LogOptions logOptions) throws DataFailure {
+    try {
+      new EtcdImport(config.identity().dataDirectory(), logDirectory(config)).run(logOptions);
+    } catch (IOException e) {
+      throw DataDirectory.unusable(config.identity().dataDirectory(), e);
+    } catch (StoreUnusable | StorageFailure e) {
+      throw new DataFailure(e);
+    }
     DataDirectory directory =
         DataDirectory.open(
             config.identity().dataDirectory(),

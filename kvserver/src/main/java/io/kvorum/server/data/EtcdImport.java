@@ -1,0 +1,182 @@
+package io.kvorum.server.data;
+
+import io.kvorum.raft.log.LogOptions;
+import io.kvorum.raft.log.PrivateFiles;
+import io.kvorum.server.backup.BackupCheck;
+import io.kvorum.server.backup.BackupFile;
+import io.kvorum.server.backup.DigestRule;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.channels.Channels;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// Converts a data directory that `etcdutl snapshot restore` has created, and refuses every other
+/// directory of etcd's (decision 45). After a crash, the next start resumes at the same step:
+///
+/// 1. `member` is renamed to `importing`, and a log in `--wal-dir` is moved there too.
+/// 2. A new `member` is created from it. It counts only once its identity file says so.
+/// 3. `importing` is renamed to `member.etcd`, which is never read again.
+final class EtcdImport {
+  private static final Logger log = LoggerFactory.getLogger(EtcdImport.class);
+
+  static final String IN_PROGRESS = "importing";
+  static final String ORIGINAL = "member.etcd";
+
+  private static final String DATABASE = "snap/db";
+  private static final String WAL = "wal";
+
+  private final Path dataDirectory;
+  private final Path member;
+  private final Path source;
+  private final Optional<Path> logDirectory;
+
+  /// @param logDirectory the directory of the log, if it is not inside the data directory
+  EtcdImport(Path dataDirectory, Optional<Path> logDirectory) {
+    this.dataDirectory = dataDirectory;
+    this.member = dataDirectory.resolve(DataDirectory.MEMBER);
+    this.source = dataDirectory.resolve(IN_PROGRESS);
+    this.logDirectory = logDirectory;
+  }
+
+  /// Imports the directory if it is etcd's, and does nothing otherwise.
+  ///
+  /// @throws DataFailure if it is etcd's and cannot be imported
+  void run(LogOptions logOptions) throws IOException, DataFailure {
+    if (isEtcds()) {
+      setAside();
+    }
+    if (!Files.isDirectory(source)) {
+      return;
+    }
+    if (logDirectory.isPresent()) {
+      moveLog(logDirectory.get());
+    }
+    try (DataDirectory directory =
+        DataDirectory.open(dataDirectory, logDirectory, this::readFoundation)) {
+      Optional<Foundation> foundation = directory.foundation();
+      if (foundation.isPresent()) {
+        log.atInfo().log("importing a data directory that etcdutl has restored");
+        try (BackupFile backup = BackupFile.open(source.resolve(DATABASE), DigestRule.IGNORED)) {
+          var _ = BackupRestore.fill(directory, foundation.get(), backup, 0, _ -> {});
+        }
+        BackupRestore.createLog(directory, foundation.get(), logOptions);
+      }
+      keepOriginal();
+    }
+  }
+
+  /// Files of etcd do not count next to Kvorum's: an etcd that is started on them by mistake leaves
+  /// an empty `snap/db` behind (decision 41).
+  private boolean isEtcds() throws IOException {
+    if (Files.exists(member.resolve(StoreIdentity.FILE_NAME))
+        || Files.exists(member.resolve("db"))
+        || Files.exists(source)) {
+      return false;
+    }
+    return Files.exists(member.resolve(DATABASE))
+        || !etcdLogs(member.resolve(WAL)).isEmpty()
+        || !etcdLogs(wal()).isEmpty();
+  }
+
+  private Path wal() {
+    return logDirectory.orElse(member.resolve(WAL));
+  }
+
+  private static List<Path> etcdLogs(Path directory) throws IOException {
+    if (!Files.isDirectory(directory)) {
+      return List.of();
+    }
+    try (Stream<Path> entries = Files.list(directory)) {
+      return entries
+          .filter(path -> path.toString().endsWith(".wal"))
+          .filter(path -> !path.endsWith(DataDirectory.ETCD_GUARD))
+          .toList();
+    }
+  }
+
+  private void setAside() throws IOException, DataFailure {
+    Path file = wal().resolve(EtcdRestoreLog.FILE_NAME);
+    List<Path> logs = etcdLogs(wal());
+    if (logs.isEmpty()) {
+      throw refusal("there is no log in " + wal() + " (is --wal-dir right?)");
+    }
+    if (!Files.exists(member.resolve(DATABASE))) {
+      throw refusal(member.resolve(DATABASE) + " is missing");
+    }
+    try (FileChannel channel = FileChannel.open(logs.getFirst(), StandardOpenOption.READ)) {
+      DataDirectory.lockShared(channel, logs.getFirst()); // a running etcd has locked its log
+      if (!logs.equals(List.of(file))
+          || (logDirectory.isPresent() && !etcdLogs(member.resolve(WAL)).isEmpty())
+          || EtcdRestoreLog.read(Channels.newInputStream(channel)).isEmpty()) {
+        throw refusal("etcd has run on it, so its log may hold writes that its database lacks");
+      }
+      var _ = BackupCheck.of(member.resolve(DATABASE), DigestRule.IGNORED);
+      Files.move(member, source, StandardCopyOption.ATOMIC_MOVE);
+      DataDirectory.syncDirectory(dataDirectory);
+    }
+  }
+
+  private DataFailure refusal(String reason) {
+    return new DataFailure(
+        "data directory "
+            + dataDirectory
+            + " belongs to etcd and cannot be imported: "
+            + reason
+            + ". To migrate, start etcd on it, run 'etcdctl snapshot save', and then 'kvorum"
+            + " snapshot restore' into an empty directory; or copy the running etcd with 'kvorum"
+            + " mirror'. If only member/snap/db is left, restore that file with --skip-hash-check");
+  }
+
+  /// Moves etcd's log out of `--wal-dir`, which may be on another file system.
+  private void moveLog(Path directory) throws IOException {
+    Path file = directory.resolve(EtcdRestoreLog.FILE_NAME);
+    if (!Files.exists(file)) {
+      return;
+    }
+    Path target = source.resolve(WAL);
+    PrivateFiles.createDirectories(target);
+    Path copy =
+        Files.copy(
+            file, target.resolve(EtcdRestoreLog.FILE_NAME), StandardCopyOption.REPLACE_EXISTING);
+    try (FileChannel channel = FileChannel.open(copy, StandardOpenOption.WRITE)) {
+      channel.force(true);
+    }
+    DataDirectory.syncDirectory(target);
+    DataDirectory.syncDirectory(source);
+    for (String preallocated : List.of("0.tmp", "1.tmp")) {
+      Files.deleteIfExists(directory.resolve(preallocated));
+    }
+    Files.delete(file);
+    DataDirectory.syncDirectory(directory);
+  }
+
+  private Foundation readFoundation() throws DataFailure {
+    Path file = source.resolve(WAL).resolve(EtcdRestoreLog.FILE_NAME);
+    try (InputStream in = Files.newInputStream(file)) {
+      return EtcdRestoreLog.read(in).orElseThrow(() -> refusal(file + " has changed"));
+    } catch (IOException e) {
+      throw DataDirectory.unusable(dataDirectory, e);
+    }
+  }
+
+  private void keepOriginal() throws IOException {
+    Path original = dataDirectory.resolve(ORIGINAL);
+    for (int number = 2; Files.exists(original); number++) {
+      original = dataDirectory.resolve(ORIGINAL + "." + number);
+    }
+    Files.move(source, original, StandardCopyOption.ATOMIC_MOVE);
+    DataDirectory.syncDirectory(dataDirectory);
+    log.atInfo()
+        .addKeyValue("original", original)
+        .log("imported etcd's data directory; the original is no longer needed");
+  }
+}
