@@ -36,6 +36,9 @@ public final class Mirror {
   /// How long a mirror that is asked to end still copies the changes made until then.
   private static final long LAST_NANOS = TimeUnit.SECONDS.toNanos(30);
 
+  /// How often an idle mirror checks that the source has not gone back.
+  private static final long CHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
+
   private final Settings settings;
   private final KeyRange range;
   private final KeyRange progress;
@@ -112,7 +115,7 @@ public final class Mirror {
     mayReplace = false;
     compare(revision, writes);
     report.say("equal at revision " + revision + " of the source; following its changes");
-    return follow(revision, writes);
+    return follow(cluster, revision, writes);
   }
 
   private Get anyKey() {
@@ -187,7 +190,7 @@ public final class Mirror {
     return Delete.of(KeyRange.key(pair.getKey()));
   }
 
-  private Equality follow(long revision, OrderedWrites writes) throws InterruptedException {
+  private Equality follow(long cluster, long revision, OrderedWrites writes) throws InterruptedException {
     Arrivals arrivals = new Arrivals(revision);
     Watcher watcher =
         source
@@ -195,21 +198,64 @@ public final class Mirror {
             .watch()
             .watch(WatchSpec.of(range).from(revision + 1).withProgress(), arrivals);
     try {
+      long checkedNanos = System.nanoTime();
       while (!stop.isDone()) {
         leases.forgetEnded();
-        boolean _ = copyNext(arrivals, writes);
+        if (!copyNext(arrivals, writes) && System.nanoTime() - checkedNanos > CHECK_NANOS) {
+          source
+              .askOnce(client -> client.kv().get(anyKey()))
+              .ifPresent(now -> requireSameHistory(now.getHeader(), cluster, arrivals.revision()));
+          checkedNanos = System.nanoTime();
+        }
         report.mention("copied up to revision " + arrivals.revision() + " of the source");
       }
-      copyRest(arrivals, writes);
+      ResponseHeader newest = source.ask(client -> client.kv().get(anyKey())).getHeader();
+      requireSameHistory(newest, cluster, arrivals.revision());
+      copyRest(newest.getRevision(), arrivals, writes);
       writes.settle();
-      leases.renewAll();
       long here =
           destination.ask(client -> client.kv().get(Get.of(progress))).getHeader().getRevision();
+      requireEqual(arrivals.revision());
+      leases.renewAll();
       return new Equality(arrivals.revision(), here);
     } finally {
       watcher.close();
       arrivals.discard();
     }
+  }
+
+  /// Starts a new round if the source was restored or replaced. The watch cannot tell: it silently
+  /// waits for the revision after `copied`.
+  ///
+  /// @param now the header of a linearizable read that began after `copied` was received
+  private static void requireSameHistory(ResponseHeader now, long cluster, long copied) {
+    if (now.getClusterId() != cluster) {
+      throw new BeginAgain("the source is now cluster %x".formatted(now.getClusterId()));
+    }
+    if (now.getRevision() < copied) {
+      throw new BeginAgain(
+          "the source went back from revision %d to %d".formatted(copied, now.getRevision()));
+    }
+  }
+
+  /// Compares all keys without writing any. This also catches a restored source that has passed its
+  /// old revision before the mirror could notice.
+  private void requireEqual(long revision) {
+    report.say("verifying all keys against revision " + revision + " of the source");
+    new Comparison(
+            new Pages(source, range, revision, leases::copyOf),
+            new Pages(destination, range, 0, _ -> {}))
+        .forEachDifference(
+            pair -> {
+              if (pair.there().filter(leases::hasEnded).isEmpty()) {
+                ByteString key = pair.there().or(pair::here).orElseThrow().getKey();
+                throw new MirrorFailure(
+                    "the key "
+                        + key.toString(StandardCharsets.ISO_8859_1)
+                        + " differs from the source, which may have been restored, or it was"
+                        + " written here; run the same command again");
+              }
+            });
   }
 
   /// Copies the changes that arrive next. Returns whether there were any.
@@ -238,13 +284,9 @@ public final class Mirror {
     return event.getType() == Event.EventType.PUT ? put(event.getKv()) : delete(event.getKv());
   }
 
-  /// Copies what the source has changed until now, if it answers.
-  private void copyRest(Arrivals arrivals, OrderedWrites writes) throws InterruptedException {
-    long newest =
-        source
-            .askOnce(client -> client.kv().get(anyKey()))
-            .map(answer -> answer.getHeader().getRevision())
-            .orElse(0L);
+  /// Copies the changes up to revision `newest`.
+  private void copyRest(long newest, Arrivals arrivals, OrderedWrites writes)
+      throws InterruptedException {
     long deadlineNanos = System.nanoTime() + LAST_NANOS;
     while (arrivals.revision() < newest && System.nanoTime() < deadlineNanos) {
       if (!copyNext(arrivals, writes)) {

@@ -48,8 +48,12 @@ final class MirrorProcess implements AutoCloseable {
 
   /// Waits until all keys have been compared, so that the mirror follows the source.
   MirrorProcess awaitFollowing() throws InterruptedException {
+    return awaitLine("equal at revision ");
+  }
+
+  MirrorProcess awaitLine(String prefix) throws InterruptedException {
     long deadlineNanos = System.nanoTime() + PATIENCE.toNanos();
-    while (lines.stream().noneMatch(line -> line.startsWith("equal at revision "))) {
+    while (lines.stream().noneMatch(line -> line.startsWith(prefix))) {
       assertThat(process.isAlive()).as("%s", lines).isTrue();
       assertThat(System.nanoTime()).as("%s", lines).isLessThan(deadlineNanos);
       TimeUnit.MILLISECONDS.sleep(20);
@@ -62,11 +66,16 @@ final class MirrorProcess implements AutoCloseable {
 
   /// Asks the mirror to end, and returns what it prints then.
   Equality stop() throws InterruptedException {
-    boolean _ = process.toHandle().destroy(); // SIGTERM; `process.destroy` would close its output
+    terminate();
     assertThat(end()).as("%s", lines).isZero();
     Matcher last = EQUALITY.matcher(lines.getLast());
     assertThat(last.matches()).as("%s", lines).isTrue();
     return new Equality(Long.parseLong(last.group(1)), Long.parseLong(last.group(2)));
+  }
+
+  /// Sends SIGTERM.
+  void terminate() {
+    boolean _ = process.toHandle().destroy(); // `process.destroy` would close its output
   }
 
   /// Waits until the mirror ends by itself, and returns its last line.

@@ -32,6 +32,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -266,6 +267,58 @@ class MirrorTest {
 
       assertThat(pairs(atCopy, 0))
           .isEqualTo(Map.of("team/before", "1 0", "team/after", "2 " + Long.toHexString(lease)));
+    }
+  }
+
+  @Test
+  void sourceRestoredFromAnOlderBackup_whileMirrored_isComparedAgain() throws Exception {
+    var _ = atSource.kv().put("saved", "1").join();
+    Path data = directory.resolve("source/default.etcd");
+    Path older = directory.resolve("older");
+    source.kill();
+    try (Stream<Path> paths = Files.walk(data)) {
+      for (Path path : paths.toList()) {
+        Files.copy(path, older.resolve(data.relativize(path)));
+      }
+    }
+    source = source.again();
+    try (Client client = Client.of(source.endpoint())) {
+      for (int i = 0; i < 3; i++) {
+        var _ = client.kv().put("lost" + i, "1").join();
+      }
+    }
+    try (MirrorProcess mirror =
+        MirrorProcess.start(
+            directory, "--from=" + source.endpoint(), "--endpoints=" + copy.endpoint())) {
+      var _ = mirror.awaitFollowing();
+
+      source.kill();
+      Files.move(data, directory.resolve("newer"));
+      Files.move(older, data);
+      source = source.again();
+      var _ = mirror.awaitLine("the source went back").awaitLine("equal at revision 2 ");
+      try (Client client = Client.of(source.endpoint())) {
+        var _ = client.kv().put("new", "2").join();
+      }
+
+      assertThat(mirror.stop().sourceRevision()).isEqualTo(3);
+      assertThat(keys(atCopy)).containsExactly("new", "saved");
+    }
+  }
+
+  @Test
+  void copyThatDiffers_mirrorStopped_claimsNoEquality() throws Exception {
+    var _ = atSource.kv().put("a", "1").join();
+    try (MirrorProcess mirror =
+        MirrorProcess.start(
+            directory, "--from=" + source.endpoint(), "--endpoints=" + copy.endpoint())) {
+      var _ = mirror.awaitFollowing();
+      var _ = atCopy.kv().put("a", "2").join();
+
+      mirror.terminate();
+
+      assertThat(mirror.refusal()).contains("the key a differs");
+      assertThat(pairs(atCopy, 0)).isEqualTo(Map.of("a", "2 0"));
     }
   }
 
