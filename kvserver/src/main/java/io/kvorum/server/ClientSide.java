@@ -14,6 +14,7 @@ import io.kvorum.server.transport.ClientPort;
 import io.kvorum.server.transport.ListenPoint;
 import io.kvorum.server.transport.PortFailure;
 import io.kvorum.server.transport.PortLimits;
+import io.kvorum.server.transport.UnavailableEndpoint;
 import java.io.IOException;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -46,6 +47,35 @@ final class ClientSide implements AutoCloseable {
     this.api = new ClientApi(config, replica, cluster, metrics, threads);
   }
 
+  /// If peers reject this member, opens the port to tell health checks why, until [#serve]. Does
+  /// nothing otherwise, or if the port is open.
+  ///
+  /// @throws StartFailure if the port cannot be opened
+  void reportRejections() throws StartFailure {
+    if (port != null || replica.peers().rejections().isEmpty()) {
+      return;
+    }
+    tls = startTls();
+    UnavailableEndpoint http =
+        new UnavailableEndpoint(
+            () ->
+                "[-]membership failed: this member has not joined its cluster\n"
+                    + String.join("\n", replica.peers().rejections())
+                    + "\n");
+    try {
+      port =
+          ClientPort.open(
+              PortLimits.of(config),
+              threads.loops(),
+              tls,
+              ListenPoint.of(config.listeners(), ListenPoint.GrpcCalls.none(), http, http).stream()
+                  .map(point -> new ListenPoint(point.url(), point.calls(), http))
+                  .toList());
+    } catch (PortFailure e) {
+      throw new StartFailure(e);
+    }
+  }
+
   /// Opens the port and starts serving clients.
   ///
   /// @throws StartFailure if the port cannot be opened
@@ -61,7 +91,12 @@ final class ClientSide implements AutoCloseable {
             api.quota().quotaBytes(),
             config.reportedVersion(),
             config.gates()));
-    tls = startTls();
+    if (port == null) {
+      tls = startTls();
+    } else {
+      port.close(); // it has only reported rejections
+      port = null;
+    }
     traces = startTraces();
     ListenPoint.GrpcCalls calls = api.bind(watches, defragmentation(), traces);
     HttpEndpoints http = httpEndpoints(calls);

@@ -3,6 +3,7 @@ package io.kvorum.server;
 import io.kvorum.invariant.InvariantViolation;
 import io.kvorum.mvcc.rocks.StorageFailure;
 import io.kvorum.mvcc.rocks.StoreUnusable;
+import io.kvorum.raft.LogRolledBack;
 import io.kvorum.raft.log.UnusableLogException;
 import io.kvorum.server.command.ProgramOutdated;
 import java.io.IOException;
@@ -83,6 +84,7 @@ final class FatalErrors implements Thread.UncaughtExceptionHandler {
         return false;
       }
       if (at instanceof IOException
+          || at instanceof LogRolledBack
           || at instanceof StorageFailure
           || at instanceof StoreUnusable) {
         return true;
@@ -108,7 +110,7 @@ final class FatalErrors implements Thread.UncaughtExceptionHandler {
   /// What an operator has to do about a storage error.
   static String remedyFor(Throwable cause) {
     for (Throwable at = cause; at != null; at = at.getCause()) {
-      if (isDamagedLog(at)) {
+      if (isDamagedLog(at) || at instanceof LogRolledBack) {
         return REPLACE;
       }
     }

@@ -10,8 +10,10 @@ import io.kvorum.server.data.MemberFiles;
 import io.kvorum.server.discovery.Promotion;
 import io.kvorum.server.logging.StartupWait;
 import io.kvorum.server.observe.ServerMetrics;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
@@ -173,12 +175,25 @@ public final class Member implements AutoCloseable {
               var _ = threads.clock().schedule(task, delay.toNanos(), TimeUnit.NANOSECONDS);
             });
     try (var _ = StartupWait.begin("a leader, and for this member to catch up with it")) {
-      lifetime.orFailure(announcement.make()).get();
+      awaitJoined(lifetime.orFailure(announcement.make()));
     } catch (ExecutionException e) {
       throw new StartFailure(e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new StartFailure("interrupted while joining the cluster", e);
+    }
+  }
+
+  /// Waits for the announcement, and meanwhile reports peers that reject this member.
+  private void awaitJoined(CompletableFuture<Void> joined)
+      throws StartFailure, ExecutionException, InterruptedException {
+    while (true) {
+      try {
+        joined.get(TICK_MILLIS, TimeUnit.MILLISECONDS);
+        return;
+      } catch (TimeoutException stillWaiting) {
+        clients.reportRejections();
+      }
     }
   }
 

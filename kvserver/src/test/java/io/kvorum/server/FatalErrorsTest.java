@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.invariant.InvariantViolation;
 import io.kvorum.mvcc.rocks.StorageFailure;
+import io.kvorum.raft.LogRolledBack;
 import io.kvorum.server.command.ProgramOutdated;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -33,6 +34,16 @@ class FatalErrorsTest {
     failures.stop(new InvariantViolation("term fell", new IOException("unrelated")));
 
     assertThat(halted).containsExactly(FatalErrors.EXIT_BROKEN_PROGRAM);
+  }
+
+  @Test
+  void rolledBackLog_stops_asBrokenStorageWithARemedy() {
+    LogRolledBack cause = new LogRolledBack(17, 5);
+
+    failures.stop(cause);
+
+    assertThat(halted).containsExactly(FatalErrors.EXIT_BROKEN_STORAGE);
+    assertThat(FatalErrors.remedyFor(cause)).startsWith("remove this member");
   }
 
   @Test

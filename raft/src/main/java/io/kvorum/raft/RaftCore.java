@@ -241,6 +241,9 @@ public final class RaftCore {
           AppendAcceptor.accept(state, append)
               .ifPresent(reply -> state.sendWhenDurable(from, reply));
       case Heartbeat(var commitIndex, var readRound) -> {
+        if (commitIndex > state.log().lastIndex()) { // a leader never sends more than has matched
+          throw new LogRolledBack(commitIndex, state.log().lastIndex());
+        }
         state.commits().commitTo(commitIndex);
         state.send(from, new HeartbeatReply(readRound, diskLatencyTicks()));
       }

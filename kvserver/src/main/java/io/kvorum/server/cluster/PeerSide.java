@@ -33,6 +33,7 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
@@ -50,6 +51,7 @@ public final class PeerSide implements RaftPeers, AutoCloseable {
   private final Connections connections;
   private final PeerCalls calls;
   private final PeerTransport transport;
+  private final Map<MemberId, String> rejections = new ConcurrentSkipListMap<>();
 
   /// Learns why this member has to end.
   public interface Ending {
@@ -106,6 +108,13 @@ public final class PeerSide implements RaftPeers, AutoCloseable {
   /// Tells which peers are connected.
   public Connections connections() {
     return connections;
+  }
+
+  /// Why peers reject this member's data directory, with the remedy; one line per peer.
+  public List<String> rejections() {
+    return rejections.entrySet().stream()
+        .map(entry -> "member " + entry.getKey() + ": " + entry.getValue())
+        .toList();
   }
 
   /// Carries snapshots to the peers.
@@ -207,12 +216,20 @@ public final class PeerSide implements RaftPeers, AutoCloseable {
     }
 
     @Override
+    public void rejected(MemberId by, String reason) {
+      rejections.put(by, reason);
+    }
+
+    @Override
     public void failed(Throwable cause) {
       ending.failed(cause);
     }
 
     @Override
     public void connected(MemberId peer, Direction direction) {
+      if (direction == Direction.OUTGOING) {
+        rejections.remove(peer);
+      }
       connections.connected(peer, direction);
       meter.connected(peer, direction);
       if (connections.upTime(peer).isPresent()) {

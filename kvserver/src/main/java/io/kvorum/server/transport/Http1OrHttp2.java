@@ -143,7 +143,10 @@ record Http1OrHttp2(
           return;
         }
       }
-      if (seen == HTTP_2.length) {
+      if (seen == HTTP_2.length && http.handler() instanceof UnavailableEndpoint) {
+        in.skipBytes(in.readableBytes());
+        Farewell.cut(context.channel());
+      } else if (seen == HTTP_2.length) {
         becomeHttp2(context);
       }
     }

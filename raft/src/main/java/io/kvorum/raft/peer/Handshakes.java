@@ -141,11 +141,30 @@ final class Handshakes {
       return Optional.of("member " + Long.toHexString(reply.getMemberId()) + " answers there");
     }
     if (reply.getVerdict() != HandshakeReply.Verdict.ACCEPTED) {
-      return Optional.of("it refuses this member: " + inWords(reply.getVerdict()));
+      return Optional.of("it refuses this member: " + inWords(reply.getVerdict()) + adviceFor(reply.getVerdict()).map(advice -> "; " + advice).orElse(""));
     }
     return reply.getProtocolVersion() < HandshakeRule.OLDEST_VERSION
         ? Optional.of("it speaks protocol version " + reply.getProtocolVersion())
         : Optional.empty();
+  }
+
+  /// The cause and the remedy, if a verdict rejects this member's data directory.
+  static Optional<String> adviceFor(HandshakeReply.Verdict verdict) {
+    String replace =
+        "; remove this member from the cluster and add it again with empty data and log"
+            + " directories";
+    return switch (verdict) {
+      case STORE_REPLACED ->
+          Optional.of(
+              "it knows this member with another data directory, so the directory was wiped or"
+                  + " restored while the cluster was not"
+                  + replace);
+      case OUTDATED_BOOT ->
+          Optional.of(
+              "it has seen a later start of this member, so the volume was rolled back" + replace);
+      case UNKNOWN, ACCEPTED, UNSUPPORTED_VERSION, WRONG_CLUSTER, REMOVED, WRONG_CERTIFICATE, UNRECOGNIZED ->
+          Optional.empty();
+    };
   }
 
   /// A verdict in the form that log lines use: `wrong cluster`.

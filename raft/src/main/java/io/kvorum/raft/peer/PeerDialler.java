@@ -247,6 +247,9 @@ final class PeerDialler {
         return;
       }
       end(flaw.get());
+      if (Handshakes.adviceFor(reply.getVerdict()).isPresent()) {
+        links.listener().rejected(peer, flaw.get());
+      }
       if (reply.getVerdict() == HandshakeReply.Verdict.REMOVED
           && reply.getClusterId() == links.self().clusterId()) {
         Set<MemberId> voters = new TreeSet<>();

@@ -20,6 +20,10 @@ public interface PeerListener {
   /// attempt to connect.
   default void removed(MemberId by, Set<MemberId> voters) {}
 
+  /// The peer `by` rejects this member's data directory. `reason` has the cause and the remedy.
+  /// Reported again with every attempt to connect.
+  default void rejected(MemberId by, String reason) {}
+
   /// The member must stop: what it knows of its peers can no longer be made durable, or the program
   /// has a bug.
   default void failed(Throwable cause) {}

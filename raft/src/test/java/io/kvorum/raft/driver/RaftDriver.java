@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.kvorum.invariant.InvariantViolation;
+import io.kvorum.raft.LogRolledBack;
 import io.kvorum.raft.StartRefused;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -45,7 +46,7 @@ public final class RaftDriver {
         return Optional.empty();
       }
       carryOut(request, reply);
-    } catch (InvariantViolation | StartRefused broken) {
+    } catch (InvariantViolation | LogRolledBack | StartRefused broken) {
       reply.put("fatal", broken.getMessage());
     } catch (JsonProcessingException | IllegalArgumentException unclear) {
       reply.put("error", unclear.getMessage());

@@ -8,6 +8,7 @@ import io.kvorum.raft.EntryKind;
 import io.kvorum.raft.Envelope;
 import io.kvorum.raft.HardState;
 import io.kvorum.raft.Input;
+import io.kvorum.raft.LogRolledBack;
 import io.kvorum.raft.Persist;
 import io.kvorum.raft.RaftCore;
 import io.kvorum.raft.RaftOptions;
@@ -166,7 +167,7 @@ final class ScriptedMember {
     try {
       inputs.forEach(core::step);
       drain();
-    } catch (InvariantViolation violation) {
+    } catch (InvariantViolation | LogRolledBack violation) {
       fatal = String.valueOf(violation.getMessage());
       core = null;
     }

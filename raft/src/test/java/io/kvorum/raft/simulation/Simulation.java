@@ -2,6 +2,7 @@ package io.kvorum.raft.simulation;
 
 import io.kvorum.invariant.InvariantViolation;
 import io.kvorum.raft.Input;
+import io.kvorum.raft.LogRolledBack;
 import io.kvorum.raft.StartRefused;
 import io.kvorum.raft.membership.MemberId;
 import java.util.Optional;
@@ -44,7 +45,7 @@ final class Simulation {
       calm();
     } catch (Violation broken) {
       failure = Optional.of(new Outcome.Failure(broken.invariant(), broken));
-    } catch (InvariantViolation broken) {
+    } catch (InvariantViolation | LogRolledBack broken) {
       failure = Optional.of(new Outcome.Failure("P", broken));
     } catch (StartRefused refused) {
       failure = Optional.of(new Outcome.Failure("RC", refused));

@@ -1,0 +1,127 @@
+package io.kvorum.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kvorum.server.backup.TestBackup;
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// A member that its peers reject says why, and what to do about it.
+class RejectedMemberTest {
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
+
+  @TempDir private Path directory;
+  private final List<Thread> running = new ArrayList<>();
+  private final HttpClient http =
+      HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+  private EmbeddedMember a;
+  private EmbeddedMember b;
+
+  @BeforeEach
+  void choosePorts() throws IOException {
+    a = EmbeddedMember.in(directory, "a");
+    b = EmbeddedMember.in(directory, "b");
+  }
+
+  @AfterEach
+  void close() throws InterruptedException {
+    http.shutdownNow();
+    stopAll();
+  }
+
+  private void stopAll() throws InterruptedException {
+    running.forEach(Thread::interrupt);
+    for (Thread thread : running) {
+      thread.join();
+    }
+    running.clear();
+  }
+
+  /// Runs members until [#stopAll], whether or not they join.
+  private void start(EmbeddedMember... members) {
+    for (EmbeddedMember member : members) {
+      running.add(Thread.ofPlatform().start(() -> run(member)));
+    }
+  }
+
+  private void run(EmbeddedMember member) {
+    try (Member _ = member.start(List.of(a, b))) {
+      new CountDownLatch(1).await();
+    } catch (StartFailure | InterruptedException stopped) {
+      // The test is done with this member.
+    }
+  }
+
+  private void restore(EmbeddedMember member, String value)
+      throws IOException {
+    Path file = new TestBackup(4096).created(2, "key", value).writeTo(directory.resolve("backup"));
+    String members =
+        List.of(a, b).stream()
+            .map(each -> each.name() + "=" + each.peerUrl())
+            .collect(Collectors.joining(","));
+    assertThat(
+            SnapshotCommand.run(
+                List.of(
+                    "restore",
+                    file.toString(),
+                    "--name=" + member.name(),
+                    "--data-dir=" + member.data(),
+                    "--initial-advertise-peer-urls=" + member.peerUrl(),
+                    "--initial-cluster=" + members)))
+        .isZero();
+  }
+
+  /// Polls `/readyz?verbose` until it has this status, and returns the body.
+  private String awaitReadyz(EmbeddedMember member, int status, String text)
+      throws InterruptedException {
+    URI uri = URI.create("http://127.0.0.1:" + member.clientPort() + "/readyz?verbose");
+    long deadlineNanos = System.nanoTime() + TIMEOUT.toNanos();
+    String last = "no response";
+    while (System.nanoTime() < deadlineNanos) {
+      try {
+        HttpResponse<String> response =
+            http.send(HttpRequest.newBuilder(uri).build(), HttpResponse.BodyHandlers.ofString());
+        last = response.body();
+        if (response.statusCode() == status && last.contains(text)) {
+          return last;
+        }
+      } catch (IOException e) {
+        last = e.toString();
+      }
+      TimeUnit.MILLISECONDS.sleep(50);
+    }
+    throw new AssertionError("member " + member.name() + " responded with: " + last);
+  }
+
+  @Test
+  void memberWithAReplacedStore_started_hasCauseAndRemedyInReadyz() throws Exception {
+    restore(a, "1");
+    restore(b, "1");
+    start(a, b);
+    var _ = awaitReadyz(a, 200, "ok");
+    var _ = awaitReadyz(b, 200, "ok");
+    stopAll();
+    Files.move(b.data(), directory.resolve("lost"));
+    restore(b, "1");
+
+    start(a, b);
+
+    assertThat(awaitReadyz(b, 503, "store replaced"))
+        .contains("[-]membership failed", "remove this member");
+  }
+}
