@@ -124,4 +124,24 @@ class RejectedMemberTest {
     assertThat(awaitReadyz(b, 503, "store replaced"))
         .contains("[-]membership failed", "remove this member");
   }
+
+  @Test
+  void differentBackups_restored_rejectEachOtherUntilOneIsRestoredAgain() throws Exception {
+    restore(a, "1");
+    restore(b, "2");
+
+    start(a, b);
+
+    assertThat(awaitReadyz(a, 503, "different backup")).contains("from the same file");
+    assertThat(awaitReadyz(b, 503, "different backup")).contains("from the same file");
+
+    Thread second = running.removeLast();
+    second.interrupt();
+    second.join();
+    Files.move(b.data(), directory.resolve("wrong"));
+    restore(b, "1");
+    start(b);
+    var _ = awaitReadyz(a, 200, "ok");
+    var _ = awaitReadyz(b, 200, "ok");
+  }
 }

@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.SequencedMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.zip.CRC32C;
 
 /// An open backup of Kvorum or etcd (spec/snapshot-file.md). Any thread may read it.
 ///
@@ -261,6 +262,28 @@ public final class BackupFile implements AutoCloseable {
   /// The storage version, such as `3.7.0`; empty in files of old releases.
   String storageVersion() throws DamagedBackup {
     return new String(value(Bucket.META, "storageVersion"), StandardCharsets.ISO_8859_1);
+  }
+
+  /// Identifies the state that a restore creates from this file; never 0 (decision 45). It covers
+  /// nothing that etcdutl rewrites when it restores a file.
+  ///
+  /// @param compacted the compacted revision of the restored store
+  public long fingerprint(long compacted) throws DamagedBackup {
+    CRC32C crc = new CRC32C();
+    crc.update(ByteBuffer.allocate(Long.BYTES).putLong(compacted).flip());
+    for (Bucket bucket :
+        List.of(Bucket.KEY, Bucket.LEASE, Bucket.AUTH, Bucket.AUTH_USERS, Bucket.AUTH_ROLES)) {
+      crc.update(bucket.key());
+      forEach(
+          bucket,
+          (key, value) -> {
+            if (value.length > 0) { // etcdutl bumps the revision with an empty row
+              crc.update(key);
+              crc.update(value);
+            }
+          });
+    }
+    return (1L << Integer.SIZE) | crc.getValue();
   }
 
   /// Takes the pages that were read so far out of the resident memory of the process. They can

@@ -116,6 +116,7 @@ public record BackupRestore(Path file, DigestRule digest, long revisionRaise, Ta
       // The alarms of the backup are dropped: they describe members of another cluster.
       ClusterState.found(batch, foundation.members());
       var _ = batch.commit(RESTORED.index(), RESTORED.term());
+      directory.recordBackup(backup.fingerprint(compacted));
       return store.head();
     }
   }

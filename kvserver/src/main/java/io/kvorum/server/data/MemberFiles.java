@@ -25,6 +25,7 @@ import io.kvorum.server.config.MemberConfig;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;
+import java.util.OptionalLong;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -35,13 +36,15 @@ import org.slf4j.LoggerFactory;
 /// @param snapshots takes snapshots of the store, and installs those that were received
 /// @param configuration the configuration at the store's applied index
 /// @param recovery the open log, which the Raft node owns once it runs
+/// @param backupFingerprint identifies the backup that the member was restored from, if any
 public record MemberFiles(
     DataDirectory directory,
     KnownPeers knownPeers,
     StoreSnapshots snapshots,
     MvccStore store,
     Configuration configuration,
-    Recovery recovery)
+    Recovery recovery,
+    OptionalLong backupFingerprint)
     implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(MemberFiles.class);
 
@@ -142,7 +145,8 @@ public record MemberFiles(
           new StoreSnapshots(store, directory, received),
           store,
           factsOf(store, config).configurationAt(store.appliedIndex()),
-          opened.recovery());
+          opened.recovery(),
+          directory.backupFingerprint());
     } catch (Throwable failure) {
       try (opened) {
         throw failure;
@@ -183,7 +187,8 @@ public record MemberFiles(
         identity.clusterId(),
         identity.memberId(),
         identity.storeUuid(),
-        recovery.recovered().bootEpoch());
+        recovery.recovered().bootEpoch(),
+        backupFingerprint);
   }
 
   /// The member that these files belong to.

@@ -42,6 +42,11 @@ final class HandshakeRule {
     if (isRemoved.test(sender.member())) {
       return Verdict.REMOVED;
     }
+    if (self.backupFingerprint().isPresent()
+        && sender.backupFingerprint().isPresent()
+        && !self.backupFingerprint().equals(sender.backupFingerprint())) {
+      return Verdict.DIFFERENT_BACKUP;
+    }
     if (sender.member().equals(self.member())) {
       return Verdict.STORE_REPLACED; // a copy of this member, or a connection to itself
     }
@@ -65,6 +70,8 @@ final class HandshakeRule {
     WRONG_CLUSTER,
     /// The member was removed from the cluster for good.
     REMOVED,
+    /// The members were restored from different backups, so equal logs do not mean equal states.
+    DIFFERENT_BACKUP,
     /// The member id is known with another store.
     STORE_REPLACED,
     /// The member id is known with a later boot.

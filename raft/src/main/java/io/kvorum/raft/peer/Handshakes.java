@@ -13,6 +13,7 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.UUID;
 
@@ -42,6 +43,7 @@ final class Handshakes {
             .setMemberId(self.member().value())
             .setStoreUuid(bytesOf(self.storeUuid()))
             .setBootEpoch(self.bootEpoch())
+            .setBackupFingerprint(self.backupFingerprint().orElse(0))
             .setPurpose(
                 switch (purpose) {
                   case MESSAGES -> Handshake.Purpose.MESSAGES;
@@ -64,7 +66,7 @@ final class Handshakes {
             case UNRECOGNIZED -> Optional.empty();
           };
       return identity(
-              wire.getClusterId(), wire.getMemberId(), wire.getStoreUuid(), wire.getBootEpoch())
+              wire.getClusterId(), wire.getMemberId(), wire.getStoreUuid(), wire.getBootEpoch(), wire.getBackupFingerprint())
           .flatMap(
               sender ->
                   purpose.map(known -> new Greeting(wire.getProtocolVersion(), sender, known)));
@@ -105,18 +107,18 @@ final class Handshakes {
   /// sends no messages on this connection.
   static Optional<PeerIdentity> identityOf(HandshakeReply reply) {
     return identity(
-        reply.getClusterId(), reply.getMemberId(), reply.getStoreUuid(), reply.getBootEpoch());
+        reply.getClusterId(), reply.getMemberId(), reply.getStoreUuid(), reply.getBootEpoch(), 0);
   }
 
   private static Optional<PeerIdentity> identity(
-      long clusterId, long member, ByteString storeUuid, long bootEpoch) {
+      long clusterId, long member, ByteString storeUuid, long bootEpoch, long fingerprint) {
     if (storeUuid.size() != UUID_BYTES || bootEpoch <= 0) {
       return Optional.empty();
     }
     ByteBuffer uuid = storeUuid.asReadOnlyByteBuffer();
     return Optional.of(
         new PeerIdentity(
-            clusterId, new MemberId(member), new UUID(uuid.getLong(), uuid.getLong()), bootEpoch));
+            clusterId, new MemberId(member), new UUID(uuid.getLong(), uuid.getLong()), bootEpoch, fingerprint == 0 ? OptionalLong.empty() : OptionalLong.of(fingerprint)));
   }
 
   private static ByteString bytesOf(UUID uuid) {
@@ -159,6 +161,9 @@ final class Handshakes {
               "it knows this member with another data directory, so the directory was wiped or"
                   + " restored while the cluster was not"
                   + replace);
+      case DIFFERENT_BACKUP ->
+          Optional.of(
+              "restore all members from the same file, with the same --bump-revision");
       case OUTDATED_BOOT ->
           Optional.of(
               "it has seen a later start of this member, so the volume was rolled back" + replace);
@@ -177,6 +182,7 @@ final class Handshakes {
       case UNSUPPORTED_VERSION -> HandshakeReply.Verdict.UNSUPPORTED_VERSION;
       case WRONG_CLUSTER -> HandshakeReply.Verdict.WRONG_CLUSTER;
       case REMOVED -> HandshakeReply.Verdict.REMOVED;
+      case DIFFERENT_BACKUP -> HandshakeReply.Verdict.DIFFERENT_BACKUP;
       case STORE_REPLACED -> HandshakeReply.Verdict.STORE_REPLACED;
       case OUTDATED_BOOT -> HandshakeReply.Verdict.OUTDATED_BOOT;
       case WRONG_CERTIFICATE -> HandshakeReply.Verdict.WRONG_CERTIFICATE;

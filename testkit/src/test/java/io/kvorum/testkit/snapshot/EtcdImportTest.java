@@ -59,6 +59,10 @@ class EtcdImportTest {
   private static void run(String program, List<String> arguments) throws Exception {
     List<String> command = new ArrayList<>(arguments);
     command.addFirst(EtcdPrograms.find(program).orElseThrow().toString());
+    run(command);
+  }
+
+  private static void run(List<String> command) throws Exception {
     Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
     String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
     assertThat(process.waitFor()).as(output).isZero();
@@ -105,6 +109,21 @@ class EtcdImportTest {
     assertThat(data().resolve("member.etcd/snap/db")).exists();
     assertThat(data().resolve("member.etcd/wal").resolve(LOG)).exists();
     assertThat(wal.resolve(LOG)).doesNotExist();
+  }
+
+  @Test
+  void sameBackup_restoredByEitherTool_hasTheSameFingerprint() throws Exception {
+    restore("--bump-revision=1000", "--mark-compacted");
+    Path other = directory.resolve("other");
+    List<String> restore = ServerKind.restore();
+    restore.addAll(
+        List.of(backup(), "--data-dir=" + other, "--bump-revision=1000", "--mark-compacted"));
+    run(restore);
+
+    ServerProcess.kvorum(directory).close();
+
+    assertThat(data().resolve("member/backup-fingerprint"))
+        .hasSameBinaryContentAs(other.resolve("member/backup-fingerprint"));
   }
 
   @Test
