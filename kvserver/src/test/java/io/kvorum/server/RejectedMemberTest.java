@@ -67,8 +67,7 @@ class RejectedMemberTest {
     }
   }
 
-  private void restore(EmbeddedMember member, String value)
-      throws IOException {
+  private void restore(EmbeddedMember member, String value) throws IOException {
     Path file = new TestBackup(4096).created(2, "key", value).writeTo(directory.resolve("backup"));
     String members =
         List.of(a, b).stream()

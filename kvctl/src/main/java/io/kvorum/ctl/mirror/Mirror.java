@@ -190,7 +190,8 @@ public final class Mirror {
     return Delete.of(KeyRange.key(pair.getKey()));
   }
 
-  private Equality follow(long cluster, long revision, OrderedWrites writes) throws InterruptedException {
+  private Equality follow(long cluster, long revision, OrderedWrites writes)
+      throws InterruptedException {
     Arrivals arrivals = new Arrivals(revision);
     Watcher watcher =
         source

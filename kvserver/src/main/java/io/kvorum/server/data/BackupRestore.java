@@ -90,17 +90,21 @@ public record BackupRestore(Path file, DigestRule digest, long revisionRaise, Ta
   /// Creates the log that follows a restored store. This completes the directory.
   static void createLog(DataDirectory directory, Foundation foundation, LogOptions logOptions)
       throws IOException {
-        SegmentedLog.create(
-            DirectoryFiles.at(directory.wal()),
-            directory.identity().ofLog(),
-            logOptions,
-            new SnapshotMarker(RESTORED, ClusterState.votersOf(foundation.members())));
-        directory.founded();
+    SegmentedLog.create(
+        DirectoryFiles.at(directory.wal()),
+        directory.identity().ofLog(),
+        logOptions,
+        new SnapshotMarker(RESTORED, ClusterState.votersOf(foundation.members())));
+    directory.founded();
   }
 
   /// Creates the store from a backup, and returns its newest revision.
   static long fill(
-      DataDirectory directory, Foundation foundation, BackupFile backup, long revisionRaise, LongConsumer progress)
+      DataDirectory directory,
+      Foundation foundation,
+      BackupFile backup,
+      long revisionRaise,
+      LongConsumer progress)
       throws IOException {
     StoreOptions options =
         StoreOptions.defaults()

@@ -383,7 +383,8 @@ final class DataDirectory implements AutoCloseable {
       return false;
     }
     try (Stream<Path> entries = Files.list(directory)) {
-      return entries.anyMatch(entry -> !entry.endsWith(ETCD_GUARD) && !entry.endsWith(LOST_AND_FOUND));
+      return entries.anyMatch(
+          entry -> !entry.endsWith(ETCD_GUARD) && !entry.endsWith(LOST_AND_FOUND));
     }
   }
 

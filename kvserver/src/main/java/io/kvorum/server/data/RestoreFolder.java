@@ -74,7 +74,9 @@ final class RestoreFolder implements AutoCloseable {
   /// Whether a directory has no entries but these and `lost+found`.
   private static boolean contains(Path directory, List<String> names) {
     try (Stream<Path> entries = Files.list(directory)) {
-      return entries.filter(entry -> !entry.endsWith(DataDirectory.LOST_AND_FOUND)).allMatch(entry -> names.contains(String.valueOf(entry.getFileName())));
+      return entries
+          .filter(entry -> !entry.endsWith(DataDirectory.LOST_AND_FOUND))
+          .allMatch(entry -> names.contains(String.valueOf(entry.getFileName())));
     } catch (IOException e) {
       return false;
     }

@@ -66,7 +66,11 @@ final class Handshakes {
             case UNRECOGNIZED -> Optional.empty();
           };
       return identity(
-              wire.getClusterId(), wire.getMemberId(), wire.getStoreUuid(), wire.getBootEpoch(), wire.getBackupFingerprint())
+              wire.getClusterId(),
+              wire.getMemberId(),
+              wire.getStoreUuid(),
+              wire.getBootEpoch(),
+              wire.getBackupFingerprint())
           .flatMap(
               sender ->
                   purpose.map(known -> new Greeting(wire.getProtocolVersion(), sender, known)));
@@ -118,7 +122,11 @@ final class Handshakes {
     ByteBuffer uuid = storeUuid.asReadOnlyByteBuffer();
     return Optional.of(
         new PeerIdentity(
-            clusterId, new MemberId(member), new UUID(uuid.getLong(), uuid.getLong()), bootEpoch, fingerprint == 0 ? OptionalLong.empty() : OptionalLong.of(fingerprint)));
+            clusterId,
+            new MemberId(member),
+            new UUID(uuid.getLong(), uuid.getLong()),
+            bootEpoch,
+            fingerprint == 0 ? OptionalLong.empty() : OptionalLong.of(fingerprint)));
   }
 
   private static ByteString bytesOf(UUID uuid) {
@@ -143,7 +151,10 @@ final class Handshakes {
       return Optional.of("member " + Long.toHexString(reply.getMemberId()) + " answers there");
     }
     if (reply.getVerdict() != HandshakeReply.Verdict.ACCEPTED) {
-      return Optional.of("it refuses this member: " + inWords(reply.getVerdict()) + adviceFor(reply.getVerdict()).map(advice -> "; " + advice).orElse(""));
+      return Optional.of(
+          "it refuses this member: "
+              + inWords(reply.getVerdict())
+              + adviceFor(reply.getVerdict()).map(advice -> "; " + advice).orElse(""));
     }
     return reply.getProtocolVersion() < HandshakeRule.OLDEST_VERSION
         ? Optional.of("it speaks protocol version " + reply.getProtocolVersion())
@@ -162,12 +173,17 @@ final class Handshakes {
                   + " restored while the cluster was not"
                   + replace);
       case DIFFERENT_BACKUP ->
-          Optional.of(
-              "restore all members from the same file, with the same --bump-revision");
+          Optional.of("restore all members from the same file, with the same --bump-revision");
       case OUTDATED_BOOT ->
           Optional.of(
               "it has seen a later start of this member, so the volume was rolled back" + replace);
-      case UNKNOWN, ACCEPTED, UNSUPPORTED_VERSION, WRONG_CLUSTER, REMOVED, WRONG_CERTIFICATE, UNRECOGNIZED ->
+      case UNKNOWN,
+          ACCEPTED,
+          UNSUPPORTED_VERSION,
+          WRONG_CLUSTER,
+          REMOVED,
+          WRONG_CERTIFICATE,
+          UNRECOGNIZED ->
           Optional.empty();
     };
   }

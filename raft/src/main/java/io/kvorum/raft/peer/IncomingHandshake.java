@@ -78,7 +78,12 @@ final class IncomingHandshake extends ChannelInboundHandlerAdapter {
     switch (verdict) {
       case ACCEPTED -> accept(greeting);
       case WRONG_CERTIFICATE -> halfOpen.refuseSilently(who + " has the certificate of another");
-      case UNSUPPORTED_VERSION, WRONG_CLUSTER, REMOVED, DIFFERENT_BACKUP, STORE_REPLACED, OUTDATED_BOOT ->
+      case UNSUPPORTED_VERSION,
+          WRONG_CLUSTER,
+          REMOVED,
+          DIFFERENT_BACKUP,
+          STORE_REPLACED,
+          OUTDATED_BOOT ->
           halfOpen.refuse(who + ": " + Handshakes.inWords(verdict));
     }
   }

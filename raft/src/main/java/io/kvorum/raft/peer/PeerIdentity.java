@@ -11,7 +11,12 @@ import java.util.UUID;
 ///   another one, that member has lost its votes (raft-M12)
 /// @param bootEpoch how often that data directory was started; from 1
 /// @param backupFingerprint identifies the backup that the member was restored from, if any
-public record PeerIdentity(long clusterId, MemberId member, UUID storeUuid, long bootEpoch, OptionalLong backupFingerprint) {
+public record PeerIdentity(
+    long clusterId,
+    MemberId member,
+    UUID storeUuid,
+    long bootEpoch,
+    OptionalLong backupFingerprint) {
   /// The identity of a member that was not restored from a backup.
   public PeerIdentity(long clusterId, MemberId member, UUID storeUuid, long bootEpoch) {
     this(clusterId, member, storeUuid, bootEpoch, OptionalLong.empty());
