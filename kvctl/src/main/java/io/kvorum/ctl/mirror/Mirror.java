@@ -33,7 +33,7 @@ public final class Mirror {
   /// How many differences are collected before they are written.
   private static final int SOME_CHANGES = 100;
 
-  /// How long a mirror that is asked to end still copies the changes made until then.
+  /// How long a mirror that is asked to end waits for more of the changes made until then.
   private static final long LAST_NANOS = TimeUnit.SECONDS.toNanos(30);
 
   /// How often an idle mirror checks that the source has not gone back.
@@ -290,7 +290,9 @@ public final class Mirror {
       throws InterruptedException {
     long deadlineNanos = System.nanoTime() + LAST_NANOS;
     while (arrivals.revision() < newest && System.nanoTime() < deadlineNanos) {
-      if (!copyNext(arrivals, writes)) {
+      if (copyNext(arrivals, writes)) {
+        deadlineNanos = System.nanoTime() + LAST_NANOS;
+      } else {
         source.client().watch().requestProgress();
       }
     }
