@@ -44,6 +44,10 @@ public final class ReadBudget {
 
   private static final long MIN_PROGRESS_BYTES = 256 << 10;
 
+  /// A client may pause to allocate or collect while it assembles a huge response. Unless another
+  /// tenant waits, it gets one more second for each of this many bytes.
+  private static final long BYTES_PER_STALL_SECOND = 16 << 20;
+
   /// A response that has been held this long is not about to finish.
   private static final long SLOW_NANOS = TimeUnit.SECONDS.toNanos(1);
 
@@ -210,8 +214,10 @@ public final class ReadBudget {
       late.forEach(this::dequeue);
       granted = grantWaiting();
       granted.addAll(backfill(now));
+      Set<Tenant> waiters =
+          waiting.keySet().stream().map(each -> each.client.tenant()).collect(toSet());
       for (Reservation reservation : held) {
-        if ((reservation.hasStalled(now) && !waiting.isEmpty())
+        if (reservation.blocksByStalling(waiters, now)
             || now - reservation.sinceNanos >= limits.maxHoldNanos(reservation.size.bytes())) {
           overdue.add(reservation);
         }
@@ -363,12 +369,15 @@ public final class ReadBudget {
     }
 
     /// A connection with next to nothing to read has not stalled: it is waiting for the server.
-    private boolean hasStalled(long now) {
+    private boolean blocksByStalling(Set<Tenant> waiters, long now) {
       if (connection.bufferBytes() < MIN_PROGRESS_BYTES
           || connection.freedBufferBytes() - freedBytesAtProgress >= MIN_PROGRESS_BYTES) {
         recordProgress(now);
       }
-      return now - progressNanos >= STALL_NANOS;
+      long extraSeconds =
+          waiters.equals(Set.of(client.tenant())) ? bytes / BYTES_PER_STALL_SECOND : 0;
+      return !waiters.isEmpty()
+          && now - progressNanos >= STALL_NANOS + TimeUnit.SECONDS.toNanos(extraSeconds);
     }
 
     private void recordProgress(long now) {

@@ -76,6 +76,22 @@ class ReadBudgetTest {
   }
 
   @Test
+  void hugeResponse_readerPauses_isPreemptedEarlyOnlyForAnotherTenant() {
+    ReadBudget large = new ReadBudget(ReadBudget.Limits.ofBytes(400 << 20), clock);
+    var _ = large.reserve(alice, new Size(200 << 20, 0), new Listener("paused"));
+    alice.connection().chargeBuffer(1 << 20);
+    var _ = large.reserve(alice, new Size(300 << 20, 0), new Listener("own"));
+
+    clock.advance(Duration.ofSeconds(10));
+    large.tick();
+    assertThat(told).containsExactly("paused granted");
+    var _ = large.reserve(bob, new Size(300 << 20, 0), new Listener("other"));
+    large.tick();
+
+    assertThat(told).containsExactly("paused granted", "paused overdue");
+  }
+
+  @Test
   void responseBeingRead_anotherWaits_isNotPreempted() {
     reserve("slow", 50);
     alice.connection().chargeBuffer(10 << 20);
