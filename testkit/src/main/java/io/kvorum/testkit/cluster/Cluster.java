@@ -73,6 +73,11 @@ public final class Cluster implements AutoCloseable {
           Optional.empty(),
           List.of());
     }
+
+    public Settings withFlags(String... flags) {
+      return new Settings(
+          kind, size, directory, diskMebibytes, compiler, authority, List.of(flags));
+    }
   }
 
   /// Starts all members, and returns when all of them are healthy.

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kvorum.testkit.ServerKind;
 import io.kvorum.testkit.clients.ExternalProgram.Printed;
 import io.kvorum.testkit.cluster.Cluster;
+import io.kvorum.testkit.cluster.PlainCluster;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -36,7 +37,10 @@ class SameOutputOfClusterTest {
   void start() throws Exception {
     etcdctl = ControlProgram.ETCDCTL.in(directory);
     kvorumCtl = ControlProgram.KVORUM_CTL.in(directory);
-    cluster = Cluster.start(Cluster.Settings.of(ServerKind.KVORUM, SIZE, directory));
+    cluster =
+        Cluster.start(
+            Cluster.Settings.of(ServerKind.KVORUM, SIZE, directory)
+                .withFlags(PlainCluster.LONG_ELECTION_TIMEOUT));
   }
 
   @AfterEach

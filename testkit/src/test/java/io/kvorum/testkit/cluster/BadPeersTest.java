@@ -51,8 +51,7 @@ class BadPeersTest {
 
   @BeforeAll
   static void start() throws IOException {
-    cluster =
-        PlainCluster.start(directory, "--election-timeout=2000", "--strict-reconfig-check=false");
+    cluster = PlainCluster.start(directory, "--strict-reconfig-check=false");
   }
 
   @AfterAll

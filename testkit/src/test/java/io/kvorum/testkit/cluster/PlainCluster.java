@@ -27,8 +27,13 @@ import java.util.function.Function;
 /// Three members in processes of their own, without the simulated network between them. So a test
 /// can connect to their peer ports, too.
 public final class PlainCluster implements AutoCloseable {
+  /// Keeps the leader in place on a slow machine. With the default, a sync or a pause of one second
+  /// moves the leadership (raft-H3) or aborts a transfer. The first election and the one after a
+  /// leader's exit do not wait for this timeout (decision 15).
+  public static final String LONG_ELECTION_TIMEOUT = "--election-timeout=5000";
+
   static final int SIZE = 3;
-  private static final int CALL_SECONDS = 20;
+  private static final int CALL_SECONDS = 60;
   private static final HttpClient HTTP = HttpClient.newHttpClient();
 
   private final List<Member> members = new ArrayList<>();
@@ -85,7 +90,8 @@ public final class PlainCluster implements AutoCloseable {
     /// Like [#spawn(String, String...)], for any program; see [ServerProcess].
     ServerProcess spawn(List<String> program, String initialCluster, String... flags)
         throws IOException {
-      List<String> all = new ArrayList<>(List.of("--initial-cluster=" + initialCluster));
+      List<String> all =
+          new ArrayList<>(List.of("--initial-cluster=" + initialCluster, LONG_ELECTION_TIMEOUT));
       all.addAll(List.of(flags));
       return spawn(program, Map.of(), all);
     }

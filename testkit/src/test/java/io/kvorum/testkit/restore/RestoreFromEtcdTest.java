@@ -31,6 +31,7 @@ import io.kvorum.testkit.Ports;
 import io.kvorum.testkit.Seeds;
 import io.kvorum.testkit.ServerKind;
 import io.kvorum.testkit.ServerProcess;
+import io.kvorum.testkit.cluster.PlainCluster;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -176,6 +177,7 @@ class RestoreFromEtcdTest {
       run(command);
       int port = Ports.free();
       List<String> flags = new ArrayList<>(identity);
+      flags.add(PlainCluster.LONG_ELECTION_TIMEOUT);
       flags.add("--listen-peer-urls=" + peers.get(i));
       flags.add("--listen-client-urls=http://127.0.0.1:" + port);
       flags.add("--advertise-client-urls=http://127.0.0.1:" + port);

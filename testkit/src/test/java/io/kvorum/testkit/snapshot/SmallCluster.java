@@ -15,11 +15,11 @@ import io.kvorum.proto.etcd.PutRequest;
 import io.kvorum.proto.etcd.RangeRequest;
 import io.kvorum.proto.etcd.StatusRequest;
 import io.kvorum.proto.etcd.StatusResponse;
+import io.kvorum.testkit.Ports;
 import io.kvorum.testkit.ServerProcess;
+import io.kvorum.testkit.cluster.PlainCluster;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -163,7 +163,7 @@ final class SmallCluster implements AutoCloseable {
     SmallCluster cluster = new SmallCluster(directory, List.of(flags));
     List<String> peers = new ArrayList<>();
     for (int i = 0; i < SIZE; i++) {
-      peers.add("http://127.0.0.1:" + freePort());
+      peers.add("http://127.0.0.1:" + Ports.free());
       cluster.founders.add("n" + i + "=" + peers.get(i));
     }
     List<CompletableFuture<Node>> starting = new ArrayList<>();
@@ -190,6 +190,7 @@ final class SmallCluster implements AutoCloseable {
       all.add("--initial-cluster=" + String.join(",", founders));
       all.add("--initial-cluster-state=" + state);
       all.add("--snapshot-catchup-entries=20");
+      all.add(PlainCluster.LONG_ELECTION_TIMEOUT);
       all.addAll(flags); // of flags that are given twice, the last one counts
       return new Node(own, ServerProcess.kvorum(own, all.toArray(String[]::new)));
     } catch (IOException e) {
@@ -199,7 +200,7 @@ final class SmallCluster implements AutoCloseable {
 
   /// Adds a new member with an empty data directory.
   Node join() throws IOException, InterruptedException {
-    String peer = "http://127.0.0.1:" + freePort();
+    String peer = "http://127.0.0.1:" + Ports.free();
     String name = "n" + nodes.size();
     addMember(peer);
     founders.add(name + "=" + peer);
@@ -238,12 +239,6 @@ final class SmallCluster implements AutoCloseable {
         }
         TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS);
       }
-    }
-  }
-
-  private static int freePort() throws IOException {
-    try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      return socket.getLocalPort();
     }
   }
 
