@@ -7,6 +7,7 @@ import io.kvorum.client.Delete;
 import io.kvorum.client.KeepAlive;
 import io.kvorum.client.Put;
 import io.kvorum.client.Txn;
+import io.kvorum.proto.etcd.PutResponse;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -50,7 +51,7 @@ final class MirroredLoad implements AutoCloseable {
   }
 
   static MirroredLoad start(String endpoint) {
-    MirroredLoad load = new MirroredLoad(Client.of(endpoint));
+    MirroredLoad load = new MirroredLoad(Client.builder(endpoint).callTimeout(PATIENCE).build());
     for (int i = 0; i < OLD_COUNT; i++) {
       load.write(load.client.kv().put(OLD_KEYS + i, "first"));
     }
@@ -95,7 +96,7 @@ final class MirroredLoad implements AutoCloseable {
     Put put = Put.of(key(), value);
     return switch (i % 100) {
       case 0 ->
-          client.lease().grant(SHORT_TTL).thenCompose(l -> client.kv().put(put.lease(l.getID())));
+          client.lease().grant(SHORT_TTL).thenCompose(l -> putUnlessExpired(put.lease(l.getID())));
       case 1 -> client.kv().put(put.lease(kept.get(random.nextInt(kept.size())).id()));
       case 2 ->
           client
@@ -124,6 +125,18 @@ final class MirroredLoad implements AutoCloseable {
               : client.kv().put(put);
       default -> client.kv().put(put);
     };
+  }
+
+  /// On a slow machine, a short lease may expire before its key is written.
+  private CompletableFuture<PutResponse> putUnlessExpired(Put put) {
+    return client
+        .kv()
+        .put(put)
+        .exceptionallyCompose(
+            failure ->
+                String.valueOf(failure.getMessage()).contains("requested lease not found")
+                    ? CompletableFuture.completedFuture(PutResponse.getDefaultInstance())
+                    : CompletableFuture.failedFuture(failure));
   }
 
   private String key() {

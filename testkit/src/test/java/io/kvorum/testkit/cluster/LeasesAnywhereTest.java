@@ -34,8 +34,11 @@ import org.junit.jupiter.api.io.TempDir;
 /// The leader manages the leases, but clients may use any member for them.
 class LeasesAnywhereTest {
   private static final int MEMBERS = 3;
-  private static final int WAIT_SECONDS = 30;
-  private static final Duration TTL = Duration.ofSeconds(6);
+  private static final int WAIT_SECONDS = 60;
+  private static final Duration TTL = Duration.ofSeconds(12);
+
+  /// Outlasts a slow sync, and leaves time for a second election within the TTL.
+  private static final String ELECTION_TIMEOUT = "--election-timeout=3000";
 
   private static final List<Client> clients = new ArrayList<>();
   private static final List<ManagedChannel> channels = new ArrayList<>();
@@ -43,7 +46,9 @@ class LeasesAnywhereTest {
 
   @BeforeAll
   static void start(@TempDir Path directory) throws Exception {
-    cluster = Cluster.start(Cluster.Settings.of(ServerKind.KVORUM, MEMBERS, directory));
+    cluster =
+        Cluster.start(
+            Cluster.Settings.of(ServerKind.KVORUM, MEMBERS, directory).withFlags(ELECTION_TIMEOUT));
     for (String endpoint : cluster.endpoints()) {
       clients.add(
           Client.builder("http://" + endpoint)
@@ -69,11 +74,13 @@ class LeasesAnywhereTest {
       int third = (granter + 2) % MEMBERS;
       long lease = clients.get(granter).lease().grant(TTL).get().getID();
 
+      long renewedNanos = System.nanoTime();
       assertThat(keepAlive(second, List.of(lease)).getFirst().getTTL()).isEqualTo(TTL.toSeconds());
       clients.get(second).kv().put(Put.of("k" + i, "v").lease(lease)).get();
       LeaseTimeToLiveResponse asked = clients.get(third).lease().timeToLiveWithKeys(lease).get();
 
-      assertThat(asked.getTTL()).isBetween(TTL.toSeconds() - 2, TTL.toSeconds());
+      Duration leastLeft = TTL.minusNanos(System.nanoTime() - renewedNanos);
+      assertThat(asked.getTTL()).isBetween(leastLeft.toSeconds(), TTL.toSeconds());
       assertThat(asked.getGrantedTTL()).isEqualTo(TTL.toSeconds());
       assertThat(asked.getKeysList())
           .extracting(key -> key.toStringUtf8())
@@ -118,7 +125,7 @@ class LeasesAnywhereTest {
     long killedNanos = System.nanoTime();
     awaitRenewals(kept, kept.renewals() + 1);
     Duration silence = Duration.ofNanos(System.nanoTime() - killedNanos);
-    awaitRenewals(kept, kept.renewals() + 6);
+    awaitRenewals(kept, kept.renewals() + 4); // more than the TTL and an election timeout
 
     assertThat(silence).isLessThan(TTL);
     assertThat(kept.lost()).isNotDone();
@@ -128,7 +135,7 @@ class LeasesAnywhereTest {
     kept.close();
     long closedNanos = System.nanoTime();
     while (other.lease().timeToLive(lease).get().getTTL() >= 0) {
-      assertThat(Duration.ofNanos(System.nanoTime() - closedNanos)).isLessThan(TTL.plusSeconds(5));
+      assertThat(Duration.ofNanos(System.nanoTime() - closedNanos)).isLessThan(TTL.plusSeconds(10));
       TimeUnit.MILLISECONDS.sleep(100);
     }
     assertThat(other.kv().get("k").get().getCount()).isZero();

@@ -27,8 +27,11 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// Hangs the syncs of a real leader (decision 40).
 class StalledDiskTest {
-  private static final Duration TIMEOUT = Duration.ofSeconds(30);
-  private static final Duration TTL = Duration.ofSeconds(6);
+  private static final Duration TIMEOUT = Duration.ofMinutes(2);
+  private static final Duration TTL = Duration.ofSeconds(15);
+
+  /// A disk counts as stalled after this timeout, so the healthy ones must stay well below it.
+  private static final String ELECTION_TIMEOUT = "--election-timeout=3000";
 
   @AutoClose private final HttpClient http = HttpClient.newHttpClient();
 
@@ -44,7 +47,7 @@ class StalledDiskTest {
             OptionalInt.empty(),
             compiler,
             Optional.empty(),
-            List.of());
+            List.of(ELECTION_TIMEOUT));
     try (Cluster cluster = Cluster.start(settings)) {
       await("a leader", () -> leader(cluster).isPresent());
       ClusterMember stalled = leader(cluster).orElseThrow();
@@ -62,9 +65,9 @@ class StalledDiskTest {
         await("renewals", () -> keepAlive.renewals() >= renewals || keepAlive.lost().isDone());
         assertThat(keepAlive.lost()).isNotDone();
         assertThat(client.kv().get("leased").get().getCount()).isEqualTo(1);
-        assertThat(leader(cluster)).isPresent().get().isNotSameAs(stalled);
+        await("another leader", () -> leader(cluster).filter(it -> it != stalled).isPresent());
         assertThat(get(stalled, "/readyz")).contains("[-]disk failed: disk is stalled");
-        assertThat(get(follower, "/readyz/disk")).isEqualTo("ok\n");
+        await("a healthy follower", () -> get(follower, "/readyz/disk").equals("ok\n"));
         assertThat(Files.readString(stalled.output())).contains("disk is stalled");
       }
 

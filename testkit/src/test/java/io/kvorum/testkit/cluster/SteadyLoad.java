@@ -38,8 +38,8 @@ final class SteadyLoad implements AutoCloseable {
   private static final int WRITERS_PER_CLIENT = 3;
   private static final int PAUSE_MILLIS = 20;
   private static final int SOME_WRITES = 100;
-  private static final Duration TTL = Duration.ofSeconds(5);
-  private static final Duration PATIENCE = Duration.ofMinutes(2);
+  private static final Duration TTL = Duration.ofSeconds(15);
+  static final Duration PATIENCE = Duration.ofMinutes(2);
 
   private final List<Client> clients;
   private final List<CompletableFuture<Void>> writers = new ArrayList<>();
@@ -70,7 +70,7 @@ final class SteadyLoad implements AutoCloseable {
     for (int first = 0; first < endpoints.size(); first++) {
       List<String> order = new ArrayList<>(endpoints);
       Collections.rotate(order, -first);
-      clients.add(Client.of(order.toArray(String[]::new)));
+      clients.add(Client.builder(order.toArray(String[]::new)).callTimeout(PATIENCE).build());
     }
     return with(clients);
   }
@@ -146,6 +146,7 @@ final class SteadyLoad implements AutoCloseable {
 
   /// Ends the load and checks its results.
   void finish() throws Exception {
+    long renewals = kept.renewals();
     stopping = true;
     for (CompletableFuture<Void> writer : writers) {
       writer.get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
@@ -168,12 +169,23 @@ final class SteadyLoad implements AutoCloseable {
                     .isEqualTo(pair.getModRevision()));
     awaitEvents(written.size());
     assertThat(List.copyOf(seen)).isEqualTo(written);
+    awaitRenewalAfter(renewals);
     assertThat(kept.lost()).isNotDone();
     assertThat(reader.lease().timeToLive(lease).join().getTTL()).isPositive();
     assertThat(reader.kv().get(LEASED).join().getCount()).isEqualTo(1);
     System.out.printf(
         "%d writes, %d reads, %d events, %d renewals, no failure%n",
         written.size(), reads.get(), seen.size(), kept.renewals());
+  }
+
+  /// Shows that keep-alives still work, even if the test took less than the TTL.
+  private void awaitRenewalAfter(long renewals) throws InterruptedException {
+    long deadlineNanos = System.nanoTime() + PATIENCE.toNanos();
+    while (kept.renewals() == renewals) {
+      assertThat(kept.lost()).isNotDone();
+      assertThat(System.nanoTime()).as("the lease is renewed").isLessThan(deadlineNanos);
+      TimeUnit.MILLISECONDS.sleep(10);
+    }
   }
 
   private void awaitEvents(int count) throws InterruptedException {

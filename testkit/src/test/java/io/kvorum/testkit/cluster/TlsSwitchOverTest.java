@@ -94,6 +94,7 @@ class TlsSwitchOverTest {
       }
       clients.add(
           Client.builder(urls.toArray(String[]::new))
+              .callTimeout(SteadyLoad.PATIENCE)
               .trustedAuthorities(user.authorities())
               .certificate(user.certificate(), user.key())
               .build());

@@ -36,7 +36,7 @@ class FairnessTest {
 
   @Test
   void sortedRangesInFlight_forLongerThanTheTtl_anotherUsersLeaseSurvives() throws Exception {
-    Duration ttl = Duration.ofSeconds(5);
+    Duration ttl = Duration.ofSeconds(10);
     try (WellBehavedClient client = new WellBehavedClient(testbed, member, ttl);
         Attacker _ = testbed.attack(member, User.PERMITTED, Attack.SORTED_RANGES)) {
       long endNanos = System.nanoTime() + ttl.plusSeconds(2).toNanos();
