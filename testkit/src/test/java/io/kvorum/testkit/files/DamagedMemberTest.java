@@ -150,12 +150,24 @@ class DamagedMemberTest {
         ServerProcess.spawn(ServerKind.KVORUM, home, Map.of(), port, flags)) {
       assertStopsWithFileAndRemedy();
 
+      Path received = home.resolve("data/member/snap");
+      long deadlineNanos = System.nanoTime() + LIMIT.toNanos();
+      while (!hasDiscardedSnapshot(joiner, received) && System.nanoTime() < deadlineNanos) {
+        Thread.sleep(20);
+      }
       assertThat(joiner.isAlive()).isTrue();
       assertThat(joiner.output())
           .content()
           .contains("checksum")
           .doesNotContain("installed snapshot");
-      assertThat(home.resolve("data/member/snap")).isEmptyDirectory();
+      assertThat(received).isEmptyDirectory();
+    }
+  }
+
+  private static boolean hasDiscardedSnapshot(ServerProcess joiner, Path received)
+      throws IOException {
+    try (Stream<Path> files = Files.list(received)) {
+      return files.findAny().isEmpty() && Files.readString(joiner.output()).contains("checksum");
     }
   }
 }
