@@ -80,7 +80,8 @@ class MemberMetricsTest {
 
   @BeforeEach
   void start() throws Exception {
-    served = new ServedMember(directory, "--metrics=extensive");
+    // A write that outlasts the election timeout would fail the health checks.
+    served = new ServedMember(directory, "--metrics=extensive", "--election-timeout=10000");
     channel = served.channel();
   }
 
@@ -185,7 +186,8 @@ class MemberMetricsTest {
                 .addSuccess(RequestOp.newBuilder().setRequestRange(range))
                 .build());
     var _ = kv.deleteRange(DeleteRangeRequest.newBuilder().setKey(KEY).build());
-    var _ = kv.compact(CompactionRequest.newBuilder().setRevision(revision).build());
+    var _ =
+        kv.compact(CompactionRequest.newBuilder().setRevision(revision).setPhysical(true).build());
     useLeases();
     var maintenance = MaintenanceGrpc.newBlockingStub(channel);
     var _ = maintenance.hash(HashRequest.getDefaultInstance());

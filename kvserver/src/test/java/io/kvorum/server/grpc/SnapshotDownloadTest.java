@@ -118,7 +118,7 @@ class SnapshotDownloadTest {
     assertThat(Calls.failureOf(this::download).getCode()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
 
     one.call.cancel("enough", null);
-    assertThat(download()).isNotEmpty();
+    Calls.await(this::isServed);
   }
 
   @Test

@@ -116,7 +116,14 @@ class EncryptedPortTest {
     X509Bundle stranger = new TestAuthority(directory.resolve("another")).certificateOf("client");
 
     assertThatThrownBy(() -> get(stranger)).isInstanceOf(IOException.class);
-    assertThat(tls.rejectedConnections()).isPositive();
+    // The alert may reach the client before the server counts the rejection.
+    assertTimeoutPreemptively(
+        PATIENCE,
+        () -> {
+          while (tls.rejectedConnections() == 0) {
+            TimeUnit.MILLISECONDS.sleep(10);
+          }
+        });
   }
 
   @Test
