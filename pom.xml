@@ -42,6 +42,7 @@
 
     <assertj.version>3.27.7</assertj.version>
     <archunit.version>1.5.0</archunit.version>
+    <awaitility.version>4.3.0</awaitility.version>
     <bouncycastle.version>1.84</bouncycastle.version>
     <docker-java.version>3.7.1</docker-java.version>
     <error-prone.version>2.50.0</error-prone.version>
@@ -294,6 +295,11 @@
         <groupId>org.assertj</groupId>
         <artifactId>assertj-core</artifactId>
         <version>${assertj.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.awaitility</groupId>
+        <artifactId>awaitility</artifactId>
+        <version>${awaitility.version}</version>
       </dependency>
       <dependency>
         <groupId>com.tngtech.archunit</groupId>

@@ -3,7 +3,6 @@ package io.kvorum.testkit.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import io.kvorum.proto.etcd.MoveLeaderRequest;
 import io.kvorum.proto.etcd.PutRequest;
 import io.kvorum.proto.etcd.RangeRequest;
 import io.kvorum.testkit.cluster.PlainCluster.Member;
@@ -46,11 +45,7 @@ class LongEntriesTest {
     Member generous = members.getFirst();
 
     put(generous, "first", VALUE_BYTES);
-    Member leader = members.stream().filter(Member::leads).findFirst().orElseThrow();
-    Member next = leader == generous ? members.getLast() : generous;
-    long target = next.status().getHeader().getMemberId();
-    var _ =
-        leader.maintenance().moveLeader(MoveLeaderRequest.newBuilder().setTargetID(target).build());
+    (generous.leads() ? members.getLast() : generous).takeLeadership(members);
     put(generous, "second", VALUE_BYTES + 1);
 
     for (Member member : members) {

@@ -1,11 +1,15 @@
 package io.kvorum.testkit.cluster;
 
+import static org.awaitility.Awaitility.await;
+
 import io.grpc.Grpc;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
+import io.grpc.StatusRuntimeException;
 import io.kvorum.proto.etcd.ClusterGrpc;
 import io.kvorum.proto.etcd.KVGrpc;
 import io.kvorum.proto.etcd.MaintenanceGrpc;
+import io.kvorum.proto.etcd.MoveLeaderRequest;
 import io.kvorum.proto.etcd.StatusRequest;
 import io.kvorum.proto.etcd.StatusResponse;
 import io.kvorum.testkit.Ports;
@@ -18,6 +22,7 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -183,6 +188,27 @@ public final class PlainCluster implements AutoCloseable {
       return ClusterGrpc.newBlockingStub(channel)
           .withWaitForReady()
           .withDeadlineAfter(CALL_SECONDS, TimeUnit.SECONDS);
+    }
+
+    /// Waits until this member leads, asking whichever of `members` leads to transfer the
+    /// leadership. A single request is not enough, because the leader abandons a transfer if the
+    /// target needs more than an election timeout to catch up.
+    void takeLeadership(List<Member> members) {
+      MoveLeaderRequest request =
+          MoveLeaderRequest.newBuilder().setTargetID(status().getHeader().getMemberId()).build();
+      await(place.name() + " leads")
+          .atMost(Duration.ofMinutes(2))
+          .ignoreExceptionsInstanceOf(StatusRuntimeException.class)
+          .until(
+              () -> {
+                for (Member member : members) {
+                  if (member.leads()) {
+                    var _ = member.maintenance().moveLeader(request);
+                    return leads();
+                  }
+                }
+                return false;
+              });
     }
 
     /// Starts the member again after its process has ended, and waits until it is healthy.

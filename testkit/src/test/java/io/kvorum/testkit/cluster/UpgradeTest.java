@@ -8,7 +8,6 @@ import io.kvorum.proto.etcd.AuthGrpc;
 import io.kvorum.proto.etcd.AuthUserAddRequest;
 import io.kvorum.proto.etcd.AuthUserGrantRoleRequest;
 import io.kvorum.proto.etcd.AuthenticateRequest;
-import io.kvorum.proto.etcd.MoveLeaderRequest;
 import io.kvorum.proto.etcd.RangeRequest;
 import io.kvorum.proto.mvcc.KeyValue;
 import io.kvorum.testkit.ServerKind;
@@ -116,7 +115,7 @@ class UpgradeTest {
       assertThat(order.getLast().leads()).as("the new member follows an older one").isTrue();
       assertMixed(order);
 
-      moveLeadership(order.getLast(), order.getFirst());
+      order.getFirst().takeLeadership(order);
       load.awaitMoreWrites();
       assertMixed(order);
 
@@ -140,12 +139,6 @@ class UpgradeTest {
     assertThat(member.process().terminate()).isEqualTo(SIGTERM_STATUS);
     member.startAs(nextVersion, CHECKS);
     member.process().awaitHealthy();
-  }
-
-  private static void moveLeadership(Member from, Member to) {
-    long target = to.status().getHeader().getMemberId();
-    var _ =
-        from.maintenance().moveLeader(MoveLeaderRequest.newBuilder().setTargetID(target).build());
   }
 
   private static void assertMixed(List<Member> order) throws Exception {
