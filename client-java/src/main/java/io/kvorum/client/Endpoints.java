@@ -153,8 +153,10 @@ final class Endpoints implements AutoCloseable {
 
   /// Whether to give up after this many failures in a row because of a [TlsMistake]. If calls have
   /// succeeded before, certificates are probably being replaced, and it is worth waiting for.
+  /// Otherwise each endpoint gets two attempts, because a member may accept the client's key type
+  /// only on the second (decision 44).
   boolean isHopeless(int tlsMistakes) {
-    return !hasAnswered && tlsMistakes >= channels.size();
+    return !hasAnswered && tlsMistakes >= 2 * channels.size();
   }
 
   boolean isClosed() {

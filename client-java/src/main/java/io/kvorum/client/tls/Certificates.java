@@ -78,10 +78,9 @@ public final class Certificates {
       inUse = read();
       lastSeen = inUse;
       use(inUse);
+      // BoringSSL rejects some certificates that etcd's clients accept (decision 44).
       context =
-          (needsJdkEngine()
-                  ? GrpcSslContexts.configure(SslContextBuilder.forClient(), SslProvider.JDK)
-                  : GrpcSslContexts.forClient())
+          GrpcSslContexts.configure(SslContextBuilder.forClient(), SslProvider.JDK)
               .trustManager(trustManager())
               .keyManager(own)
               .sessionTimeout(SESSION_SECONDS)
@@ -89,13 +88,6 @@ public final class Certificates {
     } catch (IOException | GeneralSecurityException e) {
       throw new IllegalArgumentException(e.getMessage(), e);
     }
-  }
-
-  private boolean needsJdkEngine() throws GeneralSecurityException {
-    return roots.stream().anyMatch(KeyTypes::hasJdkOnlyKey)
-        || (settings.certificate().isPresent()
-            && KeyTypes.needsJdkEngine(
-                parsed(settings.certificate().get(), inUse, Pem::certificates).get(0)));
   }
 
   private TrustManager trustManager() throws IOException, GeneralSecurityException {

@@ -9,11 +9,9 @@ import java.security.interfaces.RSAPublicKey;
 import java.security.spec.ECParameterSpec;
 import java.util.List;
 
-/// Which keys work in a TLS handshake, and with which engine (decision 44).
+/// Which keys work in a TLS handshake (decision 44).
 public final class KeyTypes {
   private static final int MIN_RSA_BITS = 1_024;
-  private static final int P_521_BITS = 521;
-  private static final int DIGITAL_SIGNATURE = 0;
 
   /// The leading 48 bits of the coefficient `b` of P-256, P-384 and P-521 (FIPS 186-4, D.1.2),
   /// which tell them from other curves of the same size.
@@ -44,20 +42,5 @@ public final class KeyTypes {
       return CURVES.stream().anyMatch(parameters.getCurve().getB().toString(16)::startsWith);
     }
     return key instanceof EdECPublicKey edwards && edwards.getParams().getName().equals("Ed25519");
-  }
-
-  /// Whether a handshake with this leaf certificate needs the JDK's engine. Netty's BoringSSL
-  /// rejects some key types, and key usages without `digitalSignature`.
-  public static boolean needsJdkEngine(X509Certificate leaf) {
-    boolean[] keyUsage = leaf.getKeyUsage();
-    return hasJdkOnlyKey(leaf) || (keyUsage != null && !keyUsage[DIGITAL_SIGNATURE]);
-  }
-
-  /// Whether the key of a certificate is Ed25519 or on P-521. If that of a CA is, the certificates
-  /// that it issues probably have such keys, too.
-  public static boolean hasJdkOnlyKey(X509Certificate certificate) {
-    PublicKey key = certificate.getPublicKey();
-    return key instanceof EdECPublicKey
-        || (key instanceof ECPublicKey ec && ec.getParams().getOrder().bitLength() == P_521_BITS);
   }
 }

@@ -226,9 +226,9 @@ final class Credentials {
   private boolean needsJdkEngine() {
     return Stream.of(presented, presentedWhenDialling)
             .flatMap(Optional::stream)
-            .anyMatch(own -> KeyTypes.needsJdkEngine(own.chain()[0]))
+            .anyMatch(own -> EngineFallback.needsJdkEngine(own.chain()[0]))
         || (config.trust().authorities().isPresent()
-            && Stream.of(rule.getAcceptedIssuers()).anyMatch(KeyTypes::hasJdkOnlyKey));
+            && Stream.of(rule.getAcceptedIssuers()).anyMatch(EngineFallback::hasJdkOnlyKey));
   }
 
   /// Returns the same credentials on the JDK's engine. They are built on first use.

@@ -218,7 +218,7 @@ public final class Tls implements AutoCloseable {
   }
 
   private Credentials onEngineFor(String host, Credentials used) {
-    return fallback.selectsJdk(host) ? used.onJdkEngine() : used;
+    return fallback.selectsJdk(host, System.nanoTime()) ? used.onJdkEngine() : used;
   }
 
   private SslHandler watched(
@@ -237,7 +237,7 @@ public final class Tls implements AutoCloseable {
                     remember(channel, new Identified(chain, presenter), used);
                     return;
                   }
-                  fallback.onFailure(host, done.cause());
+                  fallback.onFailure(host, done.cause(), System.nanoTime());
                   if (presenter == Presenter.CLIENT) {
                     rejected(channel, reasonOf(done.cause()));
                   } else if (channel.isRegistered()) { // else it was never connected

@@ -35,6 +35,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /// Keys that BoringSSL cannot handle work in every role (decision 44).
 class KeyTypesTest {
@@ -96,22 +97,29 @@ class KeyTypesTest {
     }
   }
 
-  @Test
-  void javaClientAndServer_withEd25519Keys_connect() throws Exception {
-    TlsConfig.KeyPair own = ca.issue("client", Key.ED25519.template());
-    Certificates client =
-        new Certificates(
-            new Certificates.Settings(
-                Optional.of(ca.certificate()),
-                Optional.of(own.certificate()),
-                Optional.of(own.key()),
-                Optional.empty(),
-                false));
-    try (Tls server = start("server", Key.ED25519.template())) {
+  @ParameterizedTest
+  @CsvSource({"ED25519, ED25519", "ED25519, P_256", "RSA_FOR_ENCIPHERMENT, P_256"})
+  void javaClientAndServer_withTheseKeys_connectAtOnce(Key serverKey, Key clientKey)
+      throws Exception {
+    try (Tls server = start("server", serverKey.template())) {
       int port = listen(server);
 
-      assertThat(echoes(port, channel -> client.context().newHandler(channel.alloc(), HOST, port)))
-          .isTrue();
+      assertThat(echoes(port, javaClient("client", clientKey, port))).isTrue();
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"ED25519", "RSA_FOR_ENCIPHERMENT"})
+  void ordinaryClientOfTheSameHost_connectsBetweenTwoAttempts_secondAttemptSucceeds(Key key)
+      throws Exception {
+    try (Tls server = start("server", Key.P_256.template())) {
+      int port = listen(server);
+      Function<Channel, ChannelHandler> unusual = javaClient("unusual", key, port);
+      var _ = echoes(port, unusual);
+
+      assertThat(echoes(port, javaClient("ordinary", Key.P_256, port))).isTrue();
+
+      assertThat(echoes(port, unusual)).isTrue();
     }
   }
 
@@ -127,6 +135,20 @@ class KeyTypesTest {
 
   private Tls start(String name, CertificateBuilder template) throws Exception {
     return Tls.start(Tls.Side.PEER, ca.configOf(ca.issue(name, template), false));
+  }
+
+  private Function<Channel, ChannelHandler> javaClient(String name, Key key, int port)
+      throws Exception {
+    TlsConfig.KeyPair own = ca.issue(name, key.template());
+    Certificates client =
+        new Certificates(
+            new Certificates.Settings(
+                Optional.of(ca.certificate()),
+                Optional.of(own.certificate()),
+                Optional.of(own.key()),
+                Optional.empty(),
+                false));
+    return channel -> client.context().newHandler(channel.alloc(), HOST, port);
   }
 
   private int listen(Tls tls) throws InterruptedException {

@@ -70,7 +70,7 @@ public final class TestAuthority {
   }
 
   /// Issues a certificate with the key type and the extensions of `template`.
-  TlsConfig.KeyPair issue(String commonName, CertificateBuilder template) throws Exception {
+  public TlsConfig.KeyPair issue(String commonName, CertificateBuilder template) throws Exception {
     return write(commonName, template.subject("CN=" + commonName).buildIssuedBy(root));
   }
 

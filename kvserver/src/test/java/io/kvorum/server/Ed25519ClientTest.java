@@ -1,0 +1,45 @@
+package io.kvorum.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kvorum.client.Client;
+import io.kvorum.server.config.MemberConfig.TlsConfig;
+import io.kvorum.server.tls.TestAuthority;
+import io.netty.pkitesting.CertificateBuilder;
+import io.netty.pkitesting.CertificateBuilder.Algorithm;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/// The Java client retries the handshake that makes a member switch TLS engines (decision 44).
+@Timeout(300)
+class Ed25519ClientTest {
+  @Test
+  void javaClient_onlyItsKeyIsEd25519_firstCallSucceeds(@TempDir Path directory) throws Exception {
+    TestAuthority ca = new TestAuthority(directory.resolve("certificates"));
+    TlsConfig.KeyPair served = ca.issue("member", "127.0.0.1");
+    TlsConfig.KeyPair own =
+        ca.issue("client", new CertificateBuilder().algorithm(Algorithm.ed25519));
+    EmbeddedMember member = EmbeddedMember.in(directory, "alone");
+    String url = "https://127.0.0.1:" + member.clientPort();
+    try (Member _ =
+            member.start(
+                List.of(member),
+                "--listen-client-urls=" + url,
+                "--cert-file=" + served.certificate(),
+                "--key-file=" + served.key(),
+                "--trusted-ca-file=" + ca.certificate(),
+                "--client-cert-auth");
+        Client client =
+            Client.builder(url)
+                .callTimeout(Duration.ofMinutes(1))
+                .trustedAuthorities(ca.certificate())
+                .certificate(own.certificate(), own.key())
+                .build()) {
+      assertThat(client.kv().get("key").join().getCount()).isZero();
+    }
+  }
+}
