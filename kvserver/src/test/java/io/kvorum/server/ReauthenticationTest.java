@@ -24,12 +24,20 @@ import io.kvorum.proto.etcd.WatchCreateRequest;
 import io.kvorum.proto.etcd.WatchGrpc;
 import io.kvorum.proto.etcd.WatchRequest;
 import io.kvorum.proto.etcd.WatchResponse;
+import io.kvorum.server.auth.SignedTokens;
+import io.kvorum.server.command.Requester;
+import io.kvorum.server.config.MemberConfig.TokenKind;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// Streams whose credentials stop being valid end with `UNAVAILABLE`, the status after which etcd's
 /// clients authenticate again and resume (spec/api.md §3.7).
@@ -110,6 +118,54 @@ class ReauthenticationTest {
   }
 
   @Test
+  void createRequest_rightAfterAuthEnable_endsTheStreamInsteadOfBeingDenied() throws Exception {
+    try (var watch = watchStream(new Metadata())) {
+      create(watch, 0);
+
+      enableAuth();
+      watch.send(createRequest(0));
+
+      assertRetryable(watch, NO_USER);
+    }
+  }
+
+  @Test
+  void goClient_tokenOutdatedRightAfterItWasIssued_isToldToRetry() throws Exception {
+    enableAuth();
+    Metadata headers = asGoClient(authenticate());
+    var _ =
+        with(authenticate(), auth).roleAdd(AuthRoleAddRequest.newBuilder().setName("r").build());
+
+    try (var watch = watchStream(headers)) {
+      watch.send(createRequest(0));
+
+      assertRetryable(watch, OUTDATED);
+    }
+  }
+
+  /// The second case is a token from another issuer, with a longer TTL than the member's.
+  @ParameterizedTest
+  @ValueSource(longs = {-120, 86_400})
+  void goClient_fixedOutdatedToken_isDenied(long issuedInSeconds) throws Exception {
+    enableAuth();
+    long issuedAt = Instant.now().getEpochSecond() + issuedInSeconds;
+    var kind =
+        new TokenKind.Signed(
+            "HS256",
+            Optional.empty(),
+            Optional.of(directory.resolve("secret")),
+            Duration.ofMinutes(5));
+    String token =
+        SignedTokens.start(kind, () -> issuedAt).issue(new Requester.User("root", 1)).orElseThrow();
+
+    try (var watch = watchStream(asGoClient(headersWith(token)))) {
+      watch.send(createRequest(0));
+
+      assertThat(watch.next().orElseThrow().getCancelReason()).endsWith(OUTDATED);
+    }
+  }
+
+  @Test
   void observe_passwordChanged_endsWithRetryableStatus() throws Exception {
     enableAuth();
     var _ = put(authenticate());
@@ -171,12 +227,20 @@ class ReauthenticationTest {
   }
 
   private Metadata authenticate() {
-    Metadata headers = new Metadata();
-    headers.put(
-        Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER),
+    return headersWith(
         auth.authenticate(
                 AuthenticateRequest.newBuilder().setName("root").setPassword("pw").build())
             .getToken());
+  }
+
+  private static Metadata headersWith(String token) {
+    Metadata headers = new Metadata();
+    headers.put(Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER), token);
+    return headers;
+  }
+
+  private static Metadata asGoClient(Metadata headers) {
+    headers.put(Metadata.Key.of("client-api-version", Metadata.ASCII_STRING_MARSHALLER), "3.7");
     return headers;
   }
 

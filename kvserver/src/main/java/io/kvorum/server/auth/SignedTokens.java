@@ -18,6 +18,7 @@ import java.security.GeneralSecurityException;
 import java.security.InvalidKeyException;
 import java.security.Key;
 import java.security.PrivateKey;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.Base64;
@@ -46,6 +47,9 @@ public final class SignedTokens implements Tokens {
   /// garbage, and it parses the header recursively before it verifies anything.
   private static final Pattern COMPACT_FORMAT =
       Pattern.compile("[\\w-]{1,1024}+\\.[\\w-]++\\.[\\w-]++");
+
+  /// How long a token counts as just issued. It allows for some clock skew between members.
+  private static final Duration JUST_ISSUED = Duration.ofSeconds(10);
 
   private static final String USER = "username";
   private static final String REVISION = "revision";
@@ -185,6 +189,17 @@ public final class SignedTokens implements Tokens {
   @Override
   public boolean mayFollow(String token, long appliedIndex) {
     return false;
+  }
+
+  /// Tokens have no `iat` claim, so this compares the expiry with that of a token issued now.
+  @Override
+  public boolean isJustIssued(String token) {
+    Instant expiry = now().plus(kind.timeToLive());
+    return Optional.ofNullable(known.get(token))
+        .or(() -> checked(token))
+        .filter(valid -> valid.expiry().isAfter(expiry.minus(JUST_ISSUED)))
+        .filter(valid -> valid.expiry().isBefore(expiry.plus(JUST_ISSUED)))
+        .isPresent();
   }
 
   private Optional<Valid> checked(String token) {

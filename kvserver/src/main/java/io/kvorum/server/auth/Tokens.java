@@ -12,4 +12,9 @@ public interface Tokens {
 
   /// Whether a token that has no owner may get one when this member has applied more entries.
   boolean mayFollow(String token, long appliedIndex);
+
+  /// Whether this is a valid JWT that was issued within the last few seconds.
+  default boolean isJustIssued(String token) {
+    return false;
+  }
 }

@@ -117,6 +117,10 @@ public final class AccessControl {
         && tokens.mayFollow(caller.token().get(), store.appliedIndex());
   }
 
+  boolean hasJustIssuedToken(Caller caller) {
+    return caller.token().filter(tokens::isJustIssued).isPresent();
+  }
+
   /// Returns why the current call may not do something, or nothing if it may.
   public Optional<AuthRefusal> refusal(RequiredAccess access) {
     return refusal(Caller.ofCurrentCall(), access);

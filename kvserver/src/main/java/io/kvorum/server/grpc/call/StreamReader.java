@@ -51,6 +51,11 @@ public final class StreamReader {
     return known.isPresent() ? refusal(state, known.get(), range) : refusalToBegin(range);
   }
 
+  /// Whether the stream's token is a JWT that was issued within the last few seconds.
+  public boolean hasJustIssuedToken() {
+    return access.hasJustIssuedToken(caller);
+  }
+
   private static Optional<AuthRefusal> refusal(AuthState state, Requester who, KeyRange range) {
     return state.isEnabled()
         ? state.refusal(who, RequiredAccess.reading(range), (_, _) -> false)

@@ -10,6 +10,7 @@ import io.kvorum.mvcc.watch.WatchSink;
 import io.kvorum.mvcc.watch.WatchStream;
 import io.kvorum.proto.etcd.WatchRequest;
 import io.kvorum.server.admission.CallAccount;
+import io.kvorum.server.auth.AuthState;
 import io.kvorum.server.command.AuthRefusal;
 import io.kvorum.server.grpc.call.GrpcErrors;
 import io.kvorum.server.grpc.call.ResponseMemory;
@@ -32,7 +33,12 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> implements Watch
   /// The heap that a watch stream takes, in addition to its call and its watchers.
   private static final int STREAM_BYTES = 1_536;
 
+  /// Only etcd's Go client sends this header.
+  private static final Metadata.Key<String> CLIENT_API_VERSION =
+      Metadata.Key.of("client-api-version", Metadata.ASCII_STRING_MARSHALLER);
+
   private final ServerCall<WatchRequest, WatchFrame> call;
+  private final boolean isGoClient;
   private final WatchService service;
   private final StreamReader reader;
   private final CallAccount account = CallAccount.current();
@@ -45,16 +51,19 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> implements Watch
   private final Set<Long> ending = new TreeSet<>(); // watchers that have missed an event
   private @Nullable ManyEventsAnswer sending; // null unless a large revision is being sent
   private @Nullable Status reauthentication; // null unless the credentials have become invalid
+  private @Nullable AuthState authorizedAt; // null until the watchers are first checked again
   private long chargedBytes;
   private boolean readWhenReady;
   private boolean ended;
 
   WatchCall(
       ServerCall<WatchRequest, WatchFrame> call,
+      Metadata headers,
       WatchService service,
       StreamReader reader,
       Executor loop) {
     this.call = call;
+    this.isGoClient = headers.containsKey(CLIENT_API_VERSION);
     this.service = service;
     this.reader = reader;
     this.loop = loop;
@@ -91,11 +100,28 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> implements Watch
     Optional<AuthRefusal> refusal =
         isValid ? reader.refusalToBegin(request.range()) : Optional.empty();
     if (refusal.isPresent()) {
-      stream.deny(reason(refusal.get()));
+      reject(refusal.get());
     } else if (!account.connection().admits(WatchStream.heapBytesOf(request.range()))) {
       stream.deny(GrpcErrors.inGo(GrpcErrors.TOO_MANY_REQUESTS));
     } else {
       stream.create(request);
+    }
+  }
+
+  /// Denies a create request, unless the client has to open a new stream anyway. It then sends the
+  /// request again, whereas a denied watcher is lost for good.
+  private void reject(AuthRefusal refusal) {
+    Optional<Status> retryable = GrpcErrors.reauthenticationStatus(GrpcErrors.statusOf(refusal));
+    if (refusal == AuthRefusal.OLD_REVISION && isGoClient && reader.hasJustIssuedToken()) {
+      // The Go client authenticates before each stream, and an auth change has overtaken it. The
+      // token's age bounds the retries of a client that cannot get another one.
+      reauthentication = retryable.orElseThrow();
+      closeForReauthentication();
+    } else if (retryable.isPresent()) {
+      reauthorizeWatchers(); // the next tick may be about to close the stream
+    }
+    if (reauthentication == null) {
+      stream.deny(reason(refusal));
     }
   }
 
@@ -112,12 +138,16 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> implements Watch
   /// Ends the watchers whose ranges the client may no longer read, although they have no new
   /// events. Any thread may call this method.
   void judgeAgain() {
-    loop.execute(
-        () -> {
-          if (!ended) {
-            stream.end(range -> reader.refusalToGoOn(range).flatMap(this::cancelReason));
-          }
-        });
+    loop.execute(this::reauthorizeWatchers);
+  }
+
+  /// Checks all watchers, but only once per auth state, because a client can trigger this.
+  private void reauthorizeWatchers() {
+    AuthState state = service.access.state();
+    if (!ended && !state.equals(authorizedAt)) {
+      authorizedAt = state;
+      stream.end(range -> reader.refusalToGoOn(range).flatMap(this::cancelReason));
+    }
   }
 
   /// Returns the reason with which to cancel a watcher that is no longer authorized. If the client

@@ -86,7 +86,7 @@ public final class WatchService implements BindableService {
   private ServerCall.Listener<WatchRequest> start(
       ServerCall<WatchRequest, WatchFrame> call, Metadata headers) {
     StreamReader reader = StreamReader.ofCurrentCall(access);
-    WatchCall started = new WatchCall(call, this, reader, loops.current());
+    WatchCall started = new WatchCall(call, headers, this, reader, loops.current());
     open.add(started);
     return started;
   }
