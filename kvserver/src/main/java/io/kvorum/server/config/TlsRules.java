@@ -2,12 +2,9 @@ package io.kvorum.server.config;
 
 import io.kvorum.server.config.MemberConfig.TlsConfig;
 import java.nio.file.Path;
-import java.security.NoSuchAlgorithmException;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
-import javax.net.ssl.SSLContext;
 
 /// Reads the TLS settings, with etcd's error texts (spec/operations.md §1.4, §5.12).
 final class TlsRules {
@@ -15,9 +12,6 @@ final class TlsRules {
   private static final List<String> VERSIONS = List.of("TLS1.2", "TLS1.3");
 
   private static final List<String> JDK_VERSIONS = List.of("TLSv1.2", "TLSv1.3");
-
-  /// Go's old names of two cipher suites lack this ending.
-  private static final String CHACHA_ENDING = "_CHACHA20_POLY1305";
 
   private final Settings settings;
   private final Path dataDirectory;
@@ -30,20 +24,23 @@ final class TlsRules {
   }
 
   MemberConfig.Encryption read() throws Refusal {
+    TlsConfig.Protocols protocols = protocols();
     TlsConfig clients =
         read(
             "",
             "client",
             Stream.of("listen-client-urls", "listen-client-http-urls"),
             List.of(),
-            settings.list("client-cert-allowed-hostname"));
+            settings.list("client-cert-allowed-hostname"),
+            protocols);
     TlsConfig members =
         read(
             "peer-",
             "peer",
             Stream.of("listen-peer-urls"),
             settings.list("peer-cert-allowed-cn"),
-            settings.list("peer-cert-allowed-hostname"));
+            settings.list("peer-cert-allowed-hostname"),
+            protocols);
     refuseWithoutCertificate(clients, "listen-client-urls", "client url");
     refuseWithoutCertificate(clients, "listen-client-http-urls", "client url");
     if (clients.presented().isEmpty()
@@ -66,7 +63,8 @@ final class TlsRules {
       String side,
       Stream<String> listeners,
       List<String> commonNames,
-      List<String> hostNames)
+      List<String> hostNames,
+      TlsConfig.Protocols protocols)
       throws Refusal {
     Optional<TlsConfig.KeyPair> given = settings.keyPair(flags + "cert-file", flags + "key-file");
     Optional<TlsConfig.KeyPair> own =
@@ -94,7 +92,7 @@ final class TlsRules {
             commonNames,
             hostNames,
             side.equals("peer") && !settings.isOn("peer-skip-client-san-verification")),
-        protocols());
+        protocols);
   }
 
   private TlsConfig.KeyPair selfSignedFiles(String side) {
@@ -130,7 +128,7 @@ final class TlsRules {
       throw Refusal.invalid("cipher suites cannot be configured when only TLS1.3 is enabled");
     }
     return new TlsConfig.Protocols(
-        JDK_VERSIONS.subList(lowest, highest + 1), suites.isEmpty() ? suites : known(suites));
+        JDK_VERSIONS.subList(lowest, highest + 1), CipherSuites.parse(suites, notices));
   }
 
   private int version(String flag, int initial) throws Refusal {
@@ -141,25 +139,6 @@ final class TlsRules {
           "unexpected TLS version \"%s\" (must be one of: TLS1.2, TLS1.3)".formatted(text));
     }
     return version;
-  }
-
-  private static List<String> known(List<String> suites) throws Refusal {
-    List<String> all;
-    try {
-      all = Arrays.asList(SSLContext.getDefault().getSupportedSSLParameters().getCipherSuites());
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("this JDK has no TLS", e);
-    }
-    List<String> found =
-        suites.stream()
-            .map(suite -> suite.endsWith(CHACHA_ENDING) ? suite + "_SHA256" : suite)
-            .toList();
-    for (int i = 0; i < found.size(); i++) {
-      if (!all.contains(found.get(i))) {
-        throw Refusal.invalid("unexpected TLS cipher suite \"%s\"".formatted(suites.get(i)));
-      }
-    }
-    return found;
   }
 
   /// Gives etcd's warnings for each URL that is served without TLS although certificates are

@@ -207,6 +207,8 @@ class ServerFlagsTest {
         "--cert-file=c|--cert-file and --key-file must both be set",
         "--tls-min-version=TLS1.1|unexpected TLS version \"TLS1.1\" (must be one of: TLS1.2, TLS1.3)",
         "--cipher-suites=TLS_NONE|unexpected TLS cipher suite \"TLS_NONE\"",
+        "--cipher-suites=TLS_RSA_WITH_RC4_128_SHA"
+            + "|none of the cipher suites is supported: [TLS_RSA_WITH_RC4_128_SHA]",
         "--heartbeat-interval=0|--heartbeat-interval must be >0 (set to 0ms)",
         "--election-timeout=50001"
             + "|--election-timeout[50001ms] is too long, and should be set less than 50000ms",
@@ -265,6 +267,22 @@ class ServerFlagsTest {
                 + " [Field[key=peer-url, value=http://localhost:2380]]",
             "scheme is HTTP while --peer-client-cert-auth is enabled; ignoring client cert auth for"
                 + " this URL [Field[key=peer-url, value=http://localhost:2380]]");
+  }
+
+  @Test
+  void insecureCipherSuites_parsed_areIgnoredWithOneWarning() {
+    var run =
+        run(
+            "--cipher-suites=TLS_RSA_WITH_AES_128_GCM_SHA256,TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305,"
+                + "TLS_ECDHE_RSA_WITH_3DES_EDE_CBC_SHA,TLS_ECDHE_ECDSA_WITH_RC4_128_SHA");
+
+    assertThat(run.config().encryption().clients().protocols().cipherSuites())
+        .containsExactly("TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305_SHA256");
+    assertThat(warnings(run))
+        .filteredOn(warning -> warning.startsWith("ignoring insecure cipher suites"))
+        .singleElement()
+        .asString()
+        .contains("TLS_RSA_WITH_AES_128_GCM_SHA256", "3DES", "RC4");
   }
 
   @Test
