@@ -1,6 +1,9 @@
 package io.kvorum.client.tls;
 
 import java.io.IOException;
+import java.nio.BufferUnderflowException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.security.AlgorithmParameters;
 import java.security.GeneralSecurityException;
 import java.security.cert.CertPathBuilder;
@@ -27,13 +30,19 @@ import java.util.stream.Stream;
 /// Validates certificate chains by the rules of Go's `crypto/x509`, which etcd uses (decision 44).
 ///
 /// The JDK builds and validates the path (RFC 5280). It treats a root as just a name and a key, so
-/// this class adds the root's validity and constraints. It also rejects SHA-1, and applies the
-/// extended key usage of every CA. Like Go, it ignores the key usage of the leaf.
+/// this class adds the root's validity and constraints. It also rejects the signature algorithms
+/// that Go rejects, and applies the extended key usage of every CA. Like Go, it ignores the key
+/// usage of the leaf.
 final class ChainValidator {
   private static final String ANY_USAGE = "2.5.29.37.0";
   private static final String NAME_CONSTRAINTS = "2.5.29.30";
   private static final int KEY_CERT_SIGN = 5;
   private static final int DNS_NAME = 2;
+  private static final byte EXCLUDED_SUBTREES_TAG = (byte) 0xa1;
+  private static final byte DNS_NAME_TAG = (byte) 0x82;
+
+  /// Bounds the search for a path. The JDK's default is 5.
+  private static final int MAX_INTERMEDIATES = 8;
 
   /// The kinds of names that constraints apply to: email address, DNS name, URI and IP address.
   private static final List<Integer> CONSTRAINED_NAMES = List.of(1, DNS_NAME, 6, 7);
@@ -97,6 +106,7 @@ final class ChainValidator {
         new PKIXBuilderParameters(
             roots.stream().map(root -> new TrustAnchor(root, null)).collect(Collectors.toSet()),
             target);
+    parameters.setMaxPathLength(MAX_INTERMEDIATES);
     parameters.setRevocationEnabled(false);
     parameters.setPolicyQualifiersRejected(false);
     parameters.setDate(Date.from(time));
@@ -121,10 +131,15 @@ final class ChainValidator {
       throw rejected(root, "has an unsupported critical extension");
     }
     for (X509Certificate certificate : issued) {
-      if (hasWeakSignature(certificate)) {
-        throw rejected(certificate, "is signed with an insecure algorithm (SHA-1 or older)");
+      if (!hasSupportedSignature(certificate)) {
+        throw rejected(
+            certificate,
+            "is signed with an insecure or unsupported algorithm: " + certificate.getSigAlgName());
       }
       checkNameConstraints(root, certificate);
+    }
+    for (int i = 1; i < path.size(); i++) {
+      checkWildcards(path.get(i), path.subList(0, i));
     }
     if (!issued.isEmpty()) {
       checkMayIssue(root, issued.size() - 1);
@@ -181,7 +196,59 @@ final class ChainValidator {
     return selector.match(ca);
   }
 
-  private static boolean hasWeakSignature(X509Certificate certificate) throws CertificateException {
+  /// Rejects a wildcard that matches a DNS name which `ca` excludes. The JDK takes `*` literally.
+  private static void checkWildcards(X509Certificate ca, List<X509Certificate> issued)
+      throws CertificateException {
+    List<String> excluded = excludedDnsNames(ca);
+    if (excluded.isEmpty()) {
+      return;
+    }
+    for (X509Certificate certificate : issued) {
+      Collection<List<?>> names = certificate.getSubjectAlternativeNames();
+      for (List<?> name : names == null ? List.<List<?>>of() : names) {
+        if (name.get(0).equals(DNS_NAME)
+            && name.get(1) instanceof String host
+            && host.startsWith("*")
+            && excluded.stream()
+                .anyMatch(other -> parentOf(other).equalsIgnoreCase(parentOf(host)))) {
+          throw rejected(ca, "has name constraints that do not permit " + host);
+        }
+      }
+    }
+  }
+
+  /// Returns a DNS name without its first label.
+  private static String parentOf(String name) {
+    return name.substring(name.indexOf('.') + 1);
+  }
+
+  /// Reads the extension (RFC 5280 §4.2.1.10), for which the JDK has no public API.
+  private static List<String> excludedDnsNames(X509Certificate ca) throws CertificateException {
+    byte[] extension = ca.getExtensionValue(NAME_CONSTRAINTS);
+    List<String> names = new ArrayList<>();
+    if (extension == null) {
+      return names;
+    }
+    try {
+      ByteBuffer fields = Pem.content(Pem.content(ByteBuffer.wrap(extension)));
+      while (fields.hasRemaining()) {
+        boolean isExcluded = fields.get(fields.position()) == EXCLUDED_SUBTREES_TAG;
+        ByteBuffer subtrees = Pem.content(fields);
+        while (isExcluded && subtrees.hasRemaining()) {
+          ByteBuffer subtree = Pem.content(subtrees);
+          if (subtree.get(0) == DNS_NAME_TAG) {
+            names.add(StandardCharsets.US_ASCII.decode(Pem.content(subtree)).toString());
+          }
+        }
+      }
+    } catch (BufferUnderflowException | IndexOutOfBoundsException e) {
+      throw new CertificateException("malformed name constraints", e);
+    }
+    return names;
+  }
+
+  private static boolean hasSupportedSignature(X509Certificate certificate)
+      throws CertificateException {
     String algorithm = certificate.getSigAlgName().toUpperCase(Locale.ROOT);
     if (algorithm.equals("RSASSA-PSS")) {
       try {
@@ -192,7 +259,7 @@ final class ChainValidator {
         throw new CertificateException("malformed signature parameters", e);
       }
     }
-    return algorithm.matches("(MD[25]|SHA-?1)(WITH.*)?");
+    return algorithm.matches("SHA-?(256|384|512)(WITH(RSA|ECDSA))?|ED25519");
   }
 
   private static CertificateException rejected(X509Certificate certificate, String reason) {

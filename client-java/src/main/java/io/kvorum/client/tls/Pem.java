@@ -233,7 +233,7 @@ public final class Pem {
   }
 
   /// Reads the next value, and returns its content.
-  private static ByteBuffer content(ByteBuffer in) {
+  static ByteBuffer content(ByteBuffer in) {
     in.get(); // the tag
     int length = in.get() & 0xff;
     if (length > 0x7f) {

@@ -74,10 +74,18 @@ final class CertificateMatrix {
     roots.add(renewed.keyPair(old.getKeyPair()).buildIssuedBy(old));
     cases.put("expired root that was renewed", leaf().buildIssuedBy(old));
 
-    cases.put("SHA-1", signedWithSha1(leaf(), root));
-    X509Bundle weak = signedWithSha1(ca(), root);
+    X509Bundle deep = root;
+    for (int intermediates = 0; intermediates < 6; intermediates++) {
+      deep = ca().buildIssuedBy(deep);
+    }
+    cases.put("six intermediates", leaf().buildIssuedBy(deep));
+
+    for (String digest : List.of("SHA1", "SHA224", "SHA512", "SHA3-256")) {
+      cases.put(digest, signedWith(digest, leaf(), root));
+    }
+    X509Bundle weak = signedWith("SHA1", ca(), root);
     cases.put("SHA-1 intermediate", leaf().buildIssuedBy(weak));
-    X509Bundle weakAnchor = signedWithSha1(ca(), ca().buildSelfSigned());
+    X509Bundle weakAnchor = signedWith("SHA1", ca(), ca().buildSelfSigned());
     roots.add(weakAnchor);
     cases.put("SHA-1 trust anchor", leaf().buildIssuedBy(weakAnchor));
   }
@@ -98,17 +106,20 @@ final class CertificateMatrix {
     GeneralSubtree[] domain = {new GeneralSubtree(new GeneralName(GeneralName.dNSName, "a.test"))};
     X509Bundle limited = trust(constrained(new NameConstraints(domain, null)).apply(ca()));
     for (String host : List.of("x.a.test", "*.a.test", "x_1.a.test", "x.b.test", "*.b.test")) {
-      GeneralName[] names = {
-        new GeneralName(GeneralName.dNSName, host),
-        new GeneralName(GeneralName.iPAddress, "127.0.0.1")
+      cases.put(host + " under a.test", leafFor(host).buildIssuedBy(limited));
+    }
+    for (String excluded : List.of("X.a.test", "y.x.a.test", ".x.a.test")) {
+      GeneralSubtree[] subtree = {
+        new GeneralSubtree(new GeneralName(GeneralName.dNSName, excluded))
       };
-      byte[] encoded = new GeneralNames(names).getEncoded();
+      UnaryOperator<CertificateBuilder> excluding =
+          constrained(new NameConstraints(domain, subtree));
       cases.put(
-          host + " under a.test",
-          builder()
-              .subject("CN=leaf")
-              .addExtensionOctetString(Extension.subjectAlternativeName.getId(), false, encoded)
-              .buildIssuedBy(limited));
+          "*.a.test, root excluding " + excluded,
+          leafFor("*.a.test").buildIssuedBy(trust(excluding.apply(ca()))));
+      cases.put(
+          "*.a.test, intermediate excluding " + excluded,
+          leafFor("*.a.test").buildIssuedBy(excluding.apply(ca()).buildIssuedBy(root)));
     }
     cases.put(
         "unknown critical extension",
@@ -165,11 +176,11 @@ final class CertificateMatrix {
     return ca -> ca.addExtensionOctetString(Extension.nameConstraints.getId(), true, encoded);
   }
 
-  private static X509Bundle signedWithSha1(CertificateBuilder template, X509Bundle issuer)
-      throws Exception {
+  private static X509Bundle signedWith(
+      String digest, CertificateBuilder template, X509Bundle issuer) throws Exception {
     X509Bundle issued = template.buildIssuedBy(issuer);
     ContentSigner signer =
-        new JcaContentSignerBuilder("SHA1withECDSA").build(issuer.getKeyPair().getPrivate());
+        new JcaContentSignerBuilder(digest + "withECDSA").build(issuer.getKeyPair().getPrivate());
     X509Certificate[] path = issued.getCertificatePath();
     path[0] =
         new JcaX509CertificateConverter()
@@ -190,6 +201,18 @@ final class CertificateMatrix {
 
   private static CertificateBuilder leaf() {
     return builder().subject("CN=leaf").addSanIpAddress("127.0.0.1");
+  }
+
+  /// Adds a DNS name that the builder's own method may reject.
+  private static CertificateBuilder leafFor(String host) throws Exception {
+    GeneralName[] names = {
+      new GeneralName(GeneralName.dNSName, host),
+      new GeneralName(GeneralName.iPAddress, "127.0.0.1")
+    };
+    byte[] encoded = new GeneralNames(names).getEncoded();
+    return builder()
+        .subject("CN=leaf")
+        .addExtensionOctetString(Extension.subjectAlternativeName.getId(), false, encoded);
   }
 
   private static CertificateBuilder builder() {
