@@ -1,9 +1,12 @@
 package io.kvorum.server.config;
 
+import io.kvorum.server.config.MemberConfig.TlsConfig;
+import java.security.cert.X509Certificate;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import javax.net.ssl.SSLException;
 
 /// The rules for `--cipher-suites`, which accepts the same names as in etcd (spec/operations.md
 /// §5.12).
@@ -75,5 +78,21 @@ public final class CipherSuites {
               Notice.field("cipher-suites", String.join(",", ignored))));
     }
     return supported;
+  }
+
+  /// Checks that a server with this certificate can complete a handshake. In TLS 1.2, the suite
+  /// determines the key type, and Ed25519 keys use the ECDSA suites.
+  public static void checkUsable(TlsConfig.Protocols protocols, X509Certificate certificate)
+      throws SSLException {
+    if (protocols.versions().contains("TLSv1.3") || protocols.cipherSuites().isEmpty()) {
+      return;
+    }
+    boolean isRsa = certificate.getPublicKey().getAlgorithm().startsWith("RSA");
+    String prefix = isRsa ? "TLS_ECDHE_RSA_" : "TLS_ECDHE_ECDSA_";
+    if (protocols.cipherSuites().stream().noneMatch(suite -> suite.startsWith(prefix))) {
+      throw new SSLException(
+          "none of the --cipher-suites works with the key of %s: add a %s* suite, or enable TLS 1.3"
+              .formatted(certificate.getSubjectX500Principal(), prefix));
+    }
   }
 }

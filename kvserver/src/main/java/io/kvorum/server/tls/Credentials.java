@@ -5,6 +5,7 @@ import io.kvorum.client.tls.CertificateVerifier;
 import io.kvorum.client.tls.HostnameTrustManager;
 import io.kvorum.client.tls.KeyTypes;
 import io.kvorum.client.tls.Pem;
+import io.kvorum.server.config.CipherSuites;
 import io.kvorum.server.config.MemberConfig.TlsConfig;
 import io.kvorum.server.config.MemberConfig.TlsConfig.KeyPair;
 import io.netty.handler.ssl.ApplicationProtocolConfig;
@@ -183,6 +184,7 @@ final class Credentials {
   }
 
   private SslContext contextOf(Identity identity, List<String> protocols) throws IOException {
+    CipherSuites.checkUsable(config.protocols(), identity.chain()[0]);
     return build(
         SslContextBuilder.forServer(identity.key(), identity.chain())
             .trustManager(rule)
