@@ -46,9 +46,8 @@ public final class Client implements AutoCloseable {
             builder.endpoints,
             builder.encryption(),
             timer,
-            channel ->
-                builder.eventLoops.accept(
-                    channel.executor(executor).maxInboundMessageSize(builder.maxAnswerBytes)));
+            builder.eventLoops,
+            channel -> channel.executor(executor).maxInboundMessageSize(builder.maxAnswerBytes));
     Resources resources =
         new Resources(endpoints, login(builder), builder.retryPolicy, timer, executor);
     Calls calls = new Calls(resources, builder.callTimeout);
@@ -77,8 +76,8 @@ public final class Client implements AutoCloseable {
   /// Creates a client with the standard settings. Over `https`, the servers' certificates must be
   /// from an authority that the JDK trusts. [#builder] allows others.
   ///
-  /// @param endpoints `https://host:port`, `http://host:port` or `host:port`, in order of
-  ///   preference
+  /// @param endpoints `https://host:port`, `http://host:port`, `host:port` or another form of
+  ///   [Endpoint], in order of preference
   public static Client of(String... endpoints) {
     return builder(endpoints).build();
   }
@@ -238,7 +237,7 @@ public final class Client implements AutoCloseable {
 
     /// The event loops that run the connections. The caller closes them after the client. Unless
     /// set, all clients of the process share event loops, whose threads end one second after the
-    /// last client was closed.
+    /// last client was closed. Unix domain sockets always use an event loop of their own.
     public Builder eventLoops(EventLoopGroup loops, Class<? extends SocketChannel> channelType) {
       eventLoops = channel -> channel.eventLoopGroup(loops).channelType(channelType);
       return this;

@@ -31,12 +31,8 @@ final class EndpointResolver extends NameResolver {
     this.args = args;
   }
 
-  /// Returns a factory that resolves `authority`, a `host:port`, whatever the channel's target is.
-  static NameResolver.Factory factory(String authority) {
-    int colon = authority.lastIndexOf(':');
-    InetSocketAddress unresolved =
-        InetSocketAddress.createUnresolved(
-            authority.substring(0, colon), Integer.parseInt(authority.substring(colon + 1)));
+  /// Returns a factory that resolves `unresolved`, whatever the channel's target is.
+  static NameResolver.Factory factory(String authority, InetSocketAddress unresolved) {
     return new NameResolver.Factory() {
       @Override
       public NameResolver newNameResolver(URI target, Args args) {

@@ -38,22 +38,17 @@ final class Endpoints implements AutoCloseable {
   private final @Nullable Future<?> renewal;
   private volatile boolean hasAnswered;
 
-  /// Where to connect, and whether the connection is encrypted.
-  private record Endpoint(String address, boolean isEncrypted) {
-    @Override
-    public String toString() {
-      return (isEncrypted ? "https://" : "http://") + address;
-    }
-  }
-
   /// @param timer reads the files of certificates again every second
+  /// @param eventLoops chooses the event loops of TCP connections
   /// @param options completes the settings of each connection
   Endpoints(
       List<String> endpoints,
       Certificates.Settings encryption,
       ScheduledExecutorService timer,
+      Consumer<NettyChannelBuilder> eventLoops,
       Consumer<NettyChannelBuilder> options) {
-    this.endpoints = endpoints.stream().map(text -> parsed(text, encryption.isGiven())).toList();
+    this.endpoints =
+        endpoints.stream().map(text -> Endpoint.parse(text, encryption.isGiven())).toList();
     if (this.endpoints.isEmpty()) {
       throw new IllegalArgumentException("no endpoint");
     }
@@ -63,16 +58,20 @@ final class Endpoints implements AutoCloseable {
             : null;
     for (Endpoint endpoint : this.endpoints) {
       NettyChannelBuilder channel =
-          channelTo(endpoint)
+          endpoint
+              .channelBuilder()
               .disableRetry()
               .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, (int) CONNECT_LIMIT.toMillis())
               .keepAliveTime(PING_INTERVAL.toMillis(), TimeUnit.MILLISECONDS)
               .keepAliveTimeout(PING_LIMIT.toMillis(), TimeUnit.MILLISECONDS);
-      if (certificates != null && endpoint.isEncrypted) {
+      if (certificates != null && endpoint.isEncrypted()) {
         channel.sslContext(certificates.context());
         encryption.serverName().ifPresent(channel::overrideAuthority);
       } else {
         channel.usePlaintext();
+      }
+      if (!endpoint.isDomainSocket()) {
+        eventLoops.accept(channel);
       }
       options.accept(channel);
       channels.add(channel.build());
@@ -82,23 +81,6 @@ final class Endpoints implements AutoCloseable {
             ? null
             : timer.scheduleWithFixedDelay(
                 certificates::renew, RENEWAL_MILLIS, RENEWAL_MILLIS, TimeUnit.MILLISECONDS);
-  }
-
-  @SuppressWarnings("deprecation") // the alternative is to register the resolver for the whole JVM
-  private static NettyChannelBuilder channelTo(Endpoint endpoint) {
-    return NettyChannelBuilder.forTarget("dns:///" + endpoint.address)
-        .nameResolverFactory(EndpointResolver.factory(endpoint.address));
-  }
-
-  private static Endpoint parsed(String endpoint, boolean isEncryptedWithoutScheme) {
-    boolean isEncrypted =
-        endpoint.startsWith("https://")
-            || (isEncryptedWithoutScheme && !endpoint.startsWith("http://"));
-    String address = endpoint.replaceFirst("^https?://", "").replaceFirst("/$", "");
-    if (!address.matches("(\\[[0-9a-fA-F:.]+]|[^:/\\[\\]]+):\\d{1,5}")) {
-      throw new IllegalArgumentException("not host:port: " + endpoint);
-    }
-    return new Endpoint(address, isEncrypted);
   }
 
   /// Whether nobody else can read what is sent to any of the endpoints.

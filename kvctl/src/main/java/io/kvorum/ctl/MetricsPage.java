@@ -3,6 +3,7 @@ package io.kvorum.ctl;
 import io.grpc.util.AdvancedTlsX509KeyManager;
 import io.grpc.util.AdvancedTlsX509TrustManager;
 import io.grpc.util.AdvancedTlsX509TrustManager.Verification;
+import io.kvorum.client.Endpoint;
 import io.kvorum.client.tls.CertificateVerifier;
 import io.kvorum.client.tls.HostnameTrustManager;
 import io.kvorum.client.tls.Pem;
@@ -29,11 +30,11 @@ final class MetricsPage {
 
   /// Returns the value of a metric without labels, if the member has it.
   static OptionalDouble read(String endpoint, TlsFlags tls, String metric) throws IOException {
-    String url = tls.url(endpoint);
-    URLConnection connection =
-        URI.create((url.contains("://") ? url : "http://" + url) + "/metrics")
-            .toURL()
-            .openConnection();
+    Endpoint server = Endpoint.parse(endpoint, tls.isWanted());
+    if (server.isDomainSocket()) {
+      throw new IOException("cannot read metrics from a Unix domain socket");
+    }
+    URLConnection connection = URI.create(server + "/metrics").toURL().openConnection();
     if (connection instanceof HttpsURLConnection encrypted) {
       encrypt(encrypted, tls);
     }

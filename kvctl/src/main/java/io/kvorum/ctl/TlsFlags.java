@@ -1,6 +1,7 @@
 package io.kvorum.ctl;
 
 import io.kvorum.client.Client;
+import io.kvorum.client.Endpoint;
 import io.kvorum.ctl.flag.Flag;
 import io.kvorum.ctl.flag.Given;
 import io.kvorum.ctl.golang.Utf8;
@@ -100,9 +101,9 @@ record TlsFlags(
     throw Failure.badArguments("open " + text + ": no such file or directory");
   }
 
-  /// Adds `https://` to an endpoint without a scheme if the flags ask for TLS.
+  /// Makes an endpoint use TLS if the flags ask for it and its scheme allows it.
   String url(String endpoint) {
-    return isWanted && !endpoint.contains("://") ? "https://" + endpoint : endpoint;
+    return isWanted ? Endpoint.preferringTls(endpoint) : endpoint;
   }
 
   /// The settings of a client with these flags.

@@ -1,5 +1,6 @@
 package io.kvorum.server.config;
 
+import io.kvorum.client.Endpoint;
 import io.kvorum.server.config.MemberConfig.Discovery.KnownUser;
 import io.kvorum.server.config.MemberConfig.TlsConfig;
 import java.time.Duration;
@@ -112,9 +113,7 @@ final class DiscoveryRules {
     return new MemberConfig.Discovery.Registry(
         token,
         new MemberConfig.Discovery.AskedCluster(
-            endpoints.stream()
-                .map(url -> isEncrypted && !url.contains("://") ? "https://" + url : url)
-                .toList(),
+            endpoints.stream().map(url -> isEncrypted ? Endpoint.preferringTls(url) : url).toList(),
             timeout,
             settings.file("discovery-cacert"),
             settings.keyPair("discovery-cert", "discovery-key"),
@@ -124,7 +123,7 @@ final class DiscoveryRules {
 
   private static void checkEndpoints(String flag, List<String> endpoints) throws Refusal {
     for (String endpoint : endpoints) {
-      if (!ListenUrl.isUrl(endpoint.matches("https?://.*") ? endpoint : "http://" + endpoint)) {
+      if (!Endpoint.isValid(endpoint)) {
         throw Refusal.invalid("--" + flag + ": not host:port: " + endpoint);
       }
     }

@@ -74,6 +74,18 @@ class DiscoveryRulesTest {
   }
 
   @Test
+  void discoveryEndpoints_inAnyFormOfTheClient_areAccepted() {
+    MemberConfig.Discovery discovery =
+        run("--discovery-token=t", "--discovery-endpoints=unix:///a.sock,:1,HTTP://a:1/v3")
+            .config()
+            .identity()
+            .discovery();
+
+    assertThat(((MemberConfig.Discovery.Registry) discovery).service().endpoints())
+        .containsExactly("unix:///a.sock", ":1", "HTTP://a:1/v3");
+  }
+
+  @Test
   void discoveryServiceWithTls_parsed_hasItsOwnCertificates() {
     MemberConfig.Discovery discovery =
         run(

@@ -54,11 +54,7 @@ class EncryptedClientsTest {
   @ParameterizedTest
   @EnumSource
   void controlProgram_withCertificate_readsWhatItWrote(ControlProgram control) throws Exception {
-    List<String> endpoints =
-        switch (control) {
-          case ETCDCTL -> List.of(url, socketUrl);
-          case KVORUM_CTL -> List.of(url); // it does not know socket files
-        };
+    List<String> endpoints = List.of(url, socketUrl);
     ExternalProgram program =
         control
             .in(directory)

@@ -1,0 +1,114 @@
+package io.kvorum.client;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.grpc.ManagedChannel;
+import io.grpc.netty.NettyChannelBuilder;
+import java.net.InetSocketAddress;
+import java.net.SocketAddress;
+import java.net.URLEncoder;
+import java.net.UnixDomainSocketAddress;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/// The address of one server, in the syntax of etcd's client:
+///
+/// - `host:port`. An empty host means `localhost`.
+/// - `http://host:port` or `https://host:port`. User info, path and query are ignored.
+/// - `unix:path` or `unix://path`, and the same with `unixs` for TLS. The server's certificate must
+///   be valid for the socket's file name, without any `:port` suffix.
+///
+/// It does not use `java.net.URI`, which rejects host names with underscores.
+public final class Endpoint {
+  private static final int MAX_PORT = 65_535;
+  private static final Pattern SOCKET = Pattern.compile("unix(s?):(?://)?+(.*)");
+  private static final Pattern URL = Pattern.compile("(?i)http(s?)://(?:[^/?#]*@)?([^/?#]*).*");
+  private static final Pattern HOST_AND_PORT =
+      Pattern.compile("(\\[[0-9a-fA-F:.]+(?:%[^\\]]+)?]|[^:/\\[\\]]*):(\\d{1,5})/?");
+
+  private final SocketAddress address; // never resolved
+  private final boolean isEncrypted;
+
+  private Endpoint(SocketAddress address, boolean isEncrypted) {
+    this.address = address;
+    this.isEncrypted = isEncrypted;
+  }
+
+  /// Parses an endpoint.
+  ///
+  /// @param defaultsToTls whether it uses TLS if its scheme is missing or `unix`
+  /// @throws IllegalArgumentException if `text` is malformed
+  public static Endpoint parse(String text, boolean defaultsToTls) {
+    Matcher socket = SOCKET.matcher(text);
+    if (socket.matches() && !socket.group(2).isEmpty()) {
+      return new Endpoint(
+          UnixDomainSocketAddress.of(socket.group(2)), defaultsToTls || !socket.group(1).isEmpty());
+    }
+    Matcher url = URL.matcher(text);
+    boolean isUrl = url.matches();
+    Matcher parts = HOST_AND_PORT.matcher(isUrl ? url.group(2).replace("%25", "%") : text);
+    if (!parts.matches() || Integer.parseInt(parts.group(2)) > MAX_PORT) {
+      throw new IllegalArgumentException("not host:port: " + text);
+    }
+    String host = parts.group(1).isEmpty() ? "localhost" : parts.group(1);
+    return new Endpoint(
+        InetSocketAddress.createUnresolved(host, Integer.parseInt(parts.group(2))),
+        isUrl ? !url.group(1).isEmpty() : defaultsToTls);
+  }
+
+  /// Whether [#parse] accepts `text`.
+  public static boolean isValid(String text) {
+    try {
+      parse(text, false);
+      return true;
+    } catch (IllegalArgumentException e) {
+      return false;
+    }
+  }
+
+  /// Rewrites an endpoint whose scheme is missing or `unix` so that it uses TLS.
+  public static String preferringTls(String text) {
+    if (text.startsWith("unix:")) {
+      return "unixs:" + text.substring("unix:".length());
+    }
+    return text.contains("://") || text.startsWith("unixs:") ? text : "https://" + text;
+  }
+
+  /// Whether this is a Unix domain socket.
+  public boolean isDomainSocket() {
+    return !(address instanceof InetSocketAddress);
+  }
+
+  boolean isEncrypted() {
+    return isEncrypted;
+  }
+
+  /// Creates a channel without TLS, for a gRPC service other than the etcd API. The caller must
+  /// shut it down.
+  public ManagedChannel newPlaintextChannel() {
+    return channelBuilder().usePlaintext().build();
+  }
+
+  @SuppressWarnings("deprecation") // the alternative is to register the resolver for the whole JVM
+  NettyChannelBuilder channelBuilder() {
+    if (address instanceof InetSocketAddress network) {
+      // An IPv6 zone only has a meaning on this machine.
+      String authority = hostAndPort(network).replaceFirst("%.*]", "]");
+      return NettyChannelBuilder.forTarget("dns:///" + URLEncoder.encode(authority, UTF_8))
+          .nameResolverFactory(EndpointResolver.factory(authority, network));
+    }
+    return DomainSockets.channelBuilder((UnixDomainSocketAddress) address);
+  }
+
+  private static String hostAndPort(InetSocketAddress network) {
+    return network.getHostString() + ":" + network.getPort();
+  }
+
+  /// Returns the endpoint as a URL with only a scheme and an address.
+  @Override
+  public String toString() {
+    return address instanceof InetSocketAddress network
+        ? (isEncrypted ? "https://" : "http://") + hostAndPort(network)
+        : (isEncrypted ? "unixs://" : "unix://") + address;
+  }
+}
