@@ -82,6 +82,19 @@ class CallTracesTest {
     }
   }
 
+  @Test
+  void collectorNameWithAnUnderscore_given_memberServes() throws Exception {
+    try (ServedMember member =
+        new ServedMember(
+            directory,
+            "--enable-distributed-tracing",
+            "--distributed-tracing-address=otel_collector:4317")) {
+      RangeRequest request = RangeRequest.newBuilder().setKey(KEY).build();
+
+      assertThat(KVGrpc.newBlockingStub(member.channel()).range(request).getCount()).isZero();
+    }
+  }
+
   private static Metadata trace() {
     Metadata headers = new Metadata();
     headers.put(

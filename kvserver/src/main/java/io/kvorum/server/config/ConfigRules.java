@@ -1,5 +1,6 @@
 package io.kvorum.server.config;
 
+import io.kvorum.client.Endpoint;
 import io.kvorum.server.config.MemberConfig.TlsConfig;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -257,7 +258,7 @@ final class ConfigRules {
               + (samples < 0 ? "positive)" : "less than " + MOST_SAMPLES + ")"));
     }
     String address = settings.text("distributed-tracing-address");
-    if (!ListenUrl.isUrl("http://" + address)) {
+    if (address.contains("/") || !Endpoint.isValid("http://" + address)) {
       throw Refusal.invalid("--distributed-tracing-address: not host:port: " + address);
     }
     return new MemberConfig.TraceCollector(

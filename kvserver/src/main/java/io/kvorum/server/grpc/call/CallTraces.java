@@ -5,11 +5,13 @@ import io.grpc.Contexts;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import io.grpc.Grpc;
+import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.Status;
+import io.kvorum.client.Endpoint;
 import io.kvorum.proto.etcd.LeaseGrantResponse;
 import io.kvorum.proto.etcd.LeaseKeepAliveResponse;
 import io.kvorum.proto.etcd.WatchRequest;
@@ -70,27 +72,33 @@ public final class CallTraces implements ServerInterceptor, AutoCloseable {
   /// Is set in the context of calls that are traced.
   private static final Context.Key<Spans> CURRENT = Context.key("kvorum-spans");
 
+  private final ManagedChannel channel;
   private final SdkTracerProvider provider;
   private final Tracer tracer;
 
-  private CallTraces(SdkTracerProvider provider) {
+  private CallTraces(ManagedChannel channel, SdkTracerProvider provider) {
+    this.channel = channel;
     this.provider = provider;
     this.tracer = provider.get("io.kvorum.server");
   }
 
   /// Starts to send spans to a collector, which need not run yet.
+  @SuppressWarnings("deprecation") // the exporter's own channel rejects names with underscores
   public static CallTraces to(TraceCollector collector) {
     ResourceBuilder member =
         Resource.getDefault().toBuilder().put("service.name", collector.serviceName());
     if (!collector.instanceId().isEmpty()) {
       member = member.put("service.instance.id", collector.instanceId());
     }
+    ManagedChannel channel =
+        Endpoint.parse("http://" + collector.address(), false).newPlaintextChannel();
     OtlpGrpcSpanExporter exporter =
         OtlpGrpcSpanExporter.builder()
-            .setEndpoint("http://" + collector.address())
+            .setChannel(channel)
             .setMeterProvider(MeterProvider.noop()) // not that of the program around the member
             .build();
     return new CallTraces(
+        channel,
         SdkTracerProvider.builder()
             .setResource(member.build())
             .setSampler(
@@ -240,5 +248,6 @@ public final class CallTraces implements ServerInterceptor, AutoCloseable {
   @Override
   public void close() {
     var _ = provider.shutdown().join(LAST_SPANS_SECONDS, TimeUnit.SECONDS);
+    var _ = channel.shutdownNow();
   }
 }
