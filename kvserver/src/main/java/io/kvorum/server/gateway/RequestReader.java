@@ -20,6 +20,7 @@ import java.io.IOException;
 import java.math.BigDecimal;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /// Converts a request from JSON to protobuf (spec/api.md §6), with the rules of protobuf's own
@@ -39,6 +40,10 @@ final class RequestReader {
 
   /// Far more than a number needs. Longer ones take time to convert.
   private static final int MAX_NUMBER_CHARS = 100;
+
+  /// JSON's syntax of numbers, which also applies inside quotes. [BigDecimal] accepts more.
+  private static final Pattern NUMBER =
+      Pattern.compile("-?(?:0|[1-9][0-9]*)(?:\\.[0-9]+)?(?:[eE][+-]?[0-9]+)?");
 
   private static final JsonFactory JSON =
       JsonFactory.builder()
@@ -230,7 +235,7 @@ final class RequestReader {
       expect(JsonToken.VALUE_STRING, field.getName());
     }
     String text = json.getText();
-    if (text.length() > MAX_NUMBER_CHARS) {
+    if (text.length() > MAX_NUMBER_CHARS || !NUMBER.matcher(text).matches()) {
       throw invalid(field.getName());
     }
     BigDecimal value;
