@@ -25,6 +25,10 @@ public interface WatchListener {
     onProgress(header.getRevision());
   }
 
+  /// The watch was created again after its stream broke. No event is lost, unless the cluster was
+  /// restored from a backup in the meantime, which a watch cannot detect.
+  default void onReconnect() {}
+
   /// The watch ended, and nothing follows. The reason is a [CompactedException] if its history was
   /// compacted; otherwise the server refused the watch, or this listener threw an exception.
   void onError(ClientException reason);

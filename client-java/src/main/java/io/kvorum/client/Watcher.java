@@ -44,6 +44,7 @@ public final class Watcher implements AutoCloseable {
   private long bufferedBytes;
   private boolean delivering;
   private boolean paused;
+  private boolean reconnecting;
 
   private volatile boolean closed;
 
@@ -95,6 +96,10 @@ public final class Watcher implements AutoCloseable {
       nextRevision = revision + 1;
     }
     executor.execute(() -> created.complete(revision));
+    if (reconnecting) {
+      reconnecting = false;
+      offer(listener::onReconnect, 0);
+    }
   }
 
   /// Takes the events of a response. If more fragments follow, the events of the last revision are
@@ -137,6 +142,7 @@ public final class Watcher implements AutoCloseable {
   }
 
   void disconnected() {
+    reconnecting = true;
     unfinished.clear();
   }
 

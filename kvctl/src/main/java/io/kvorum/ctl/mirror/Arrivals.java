@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /// Hands the events of the source over to the thread that copies them. If that thread is slower
@@ -19,6 +20,7 @@ final class Arrivals implements WatchListener {
   private record Arrival(List<Event> events, long revision) {}
 
   private final BlockingQueue<Arrival> queue = new ArrayBlockingQueue<>(1);
+  private final AtomicBoolean reconnected = new AtomicBoolean();
   private volatile @Nullable ClientException end;
 
   /// Owned by the thread that copies.
@@ -37,6 +39,16 @@ final class Arrivals implements WatchListener {
   @Override
   public void onProgress(long reached) {
     handOver(new Arrival(List.of(), reached));
+  }
+
+  @Override
+  public void onReconnect() {
+    reconnected.set(true);
+  }
+
+  /// Whether the watch has reconnected since the last call.
+  boolean pollReconnect() {
+    return reconnected.getAndSet(false);
   }
 
   private void handOver(Arrival arrival) {

@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /// Copies the keys with a prefix from a running cluster to this one, and follows their changes.
@@ -113,9 +114,23 @@ public final class Mirror {
     writes.settle();
     protection.requireOtherCluster();
     mayReplace = false;
-    compare(revision, writes);
-    report.say("equal at revision " + revision + " of the source; following its changes");
-    return follow(cluster, revision, writes);
+
+    // The watch starts first, so that it also reports a restart of the source during the
+    // comparison.
+    Arrivals arrivals = new Arrivals(revision);
+    Watcher watcher =
+        source
+            .client()
+            .watch()
+            .watch(WatchSpec.of(range).from(revision + 1).withProgress(), arrivals);
+    try {
+      compare(revision, writes);
+      report.say("equal at revision " + revision + " of the source; following its changes");
+      return follow(cluster, arrivals, writes);
+    } finally {
+      watcher.close();
+      arrivals.discard();
+    }
   }
 
   private Get anyKey() {
@@ -190,39 +205,49 @@ public final class Mirror {
     return Delete.of(KeyRange.key(pair.getKey()));
   }
 
-  private Equality follow(long cluster, long revision, OrderedWrites writes)
+  private Equality follow(long cluster, Arrivals arrivals, OrderedWrites writes)
       throws InterruptedException {
-    Arrivals arrivals = new Arrivals(revision);
-    Watcher watcher =
-        source
-            .client()
-            .watch()
-            .watch(WatchSpec.of(range).from(revision + 1).withProgress(), arrivals);
-    try {
-      long checkedNanos = System.nanoTime();
-      while (!stop.isDone()) {
-        leases.forgetEnded();
-        if (!copyNext(arrivals, writes) && System.nanoTime() - checkedNanos > CHECK_NANOS) {
-          source
-              .askOnce(client -> client.kv().get(anyKey()))
-              .ifPresent(now -> requireSameHistory(now.getHeader(), cluster, arrivals.revision()));
-          checkedNanos = System.nanoTime();
-        }
-        report.mention("copied up to revision " + arrivals.revision() + " of the source");
+    long checkedNanos = System.nanoTime();
+    while (!stop.isDone()) {
+      leases.forgetEnded();
+      if (arrivals.pollReconnect()) {
+        verifyAfterReconnect(cluster, arrivals.revision(), writes);
       }
-      ResponseHeader newest = source.ask(client -> client.kv().get(anyKey())).getHeader();
-      requireSameHistory(newest, cluster, arrivals.revision());
-      copyRest(newest.getRevision(), arrivals, writes);
-      writes.settle();
-      long here =
-          destination.ask(client -> client.kv().get(Get.of(progress))).getHeader().getRevision();
-      requireEqual(arrivals.revision());
-      leases.renewAll();
-      return new Equality(arrivals.revision(), here);
-    } finally {
-      watcher.close();
-      arrivals.discard();
+      if (!copyNext(arrivals, writes) && System.nanoTime() - checkedNanos > CHECK_NANOS) {
+        source
+            .askOnce(client -> client.kv().get(anyKey()))
+            .ifPresent(now -> requireSameHistory(now.getHeader(), cluster, arrivals.revision()));
+        checkedNanos = System.nanoTime();
+      }
+      report.mention("copied up to revision " + arrivals.revision() + " of the source");
     }
+    ResponseHeader newest = source.ask(client -> client.kv().get(anyKey())).getHeader();
+    requireSameHistory(newest, cluster, arrivals.revision());
+    copyRest(newest.getRevision(), arrivals, writes);
+    writes.settle();
+    long here =
+        destination.ask(client -> client.kv().get(Get.of(progress))).getHeader().getRevision();
+    verify(
+        arrivals.revision(),
+        key ->
+            new MirrorFailure(
+                "the key "
+                    + key
+                    + " differs from the source, which may have been restored, or it was"
+                    + " written here; run the same command again"));
+    leases.renewAll();
+    return new Equality(arrivals.revision(), here);
+  }
+
+  /// Starts a new round if the source was restored while the watch was disconnected. Its revision
+  /// alone does not tell, because it may have passed `copied` again.
+  private void verifyAfterReconnect(long cluster, long copied, OrderedWrites writes) {
+    writes.settle();
+    requireSameHistory(
+        source.ask(client -> client.kv().get(anyKey())).getHeader(), cluster, copied);
+    verify(
+        copied,
+        key -> new BeginAgain("the key " + key + " differs from the source after a reconnect"));
   }
 
   /// Starts a new round if the source was restored or replaced. The watch cannot tell: it silently
@@ -239,9 +264,8 @@ public final class Mirror {
     }
   }
 
-  /// Compares all keys without writing any. This also catches a restored source that has passed its
-  /// old revision before the mirror could notice.
-  private void requireEqual(long revision) {
+  /// Compares all keys without writing any, and throws `failure` of the first key that differs.
+  private void verify(long revision, Function<String, RuntimeException> failure) {
     report.say("verifying all keys against revision " + revision + " of the source");
     new Comparison(
             new Pages(source, range, revision, leases::copyOf),
@@ -250,11 +274,7 @@ public final class Mirror {
             pair -> {
               if (pair.there().filter(leases::hasEnded).isEmpty()) {
                 ByteString key = pair.there().or(pair::here).orElseThrow().getKey();
-                throw new MirrorFailure(
-                    "the key "
-                        + key.toString(StandardCharsets.ISO_8859_1)
-                        + " differs from the source, which may have been restored, or it was"
-                        + " written here; run the same command again");
+                throw failure.apply(key.toString(StandardCharsets.ISO_8859_1));
               }
             });
   }

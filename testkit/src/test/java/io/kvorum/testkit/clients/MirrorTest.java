@@ -273,15 +273,7 @@ class MirrorTest {
   @Test
   void sourceRestoredFromAnOlderBackup_whileMirrored_isComparedAgain() throws Exception {
     var _ = atSource.kv().put("saved", "1").join();
-    Path data = directory.resolve("source/default.etcd");
-    Path older = directory.resolve("older");
-    source.kill();
-    try (Stream<Path> paths = Files.walk(data)) {
-      for (Path path : paths.toList()) {
-        Files.copy(path, older.resolve(data.relativize(path)));
-      }
-    }
-    source = source.again();
+    backUpSource();
     try (Client client = Client.of(source.endpoint())) {
       for (int i = 0; i < 3; i++) {
         var _ = client.kv().put("lost" + i, "1").join();
@@ -292,10 +284,7 @@ class MirrorTest {
             directory, "--from=" + source.endpoint(), "--endpoints=" + copy.endpoint())) {
       var _ = mirror.awaitFollowing();
 
-      source.kill();
-      Files.move(data, directory.resolve("newer"));
-      Files.move(older, data);
-      source = source.again();
+      restoreSource();
       var _ = mirror.awaitLine("the source went back").awaitLine("equal at revision 2 ");
       try (Client client = Client.of(source.endpoint())) {
         var _ = client.kv().put("new", "2").join();
@@ -304,6 +293,59 @@ class MirrorTest {
       assertThat(mirror.stop().sourceRevision()).isEqualTo(3);
       assertThat(keys(atCopy)).containsExactly("new", "saved");
     }
+  }
+
+  @Test
+  void restoredSource_pastItsOldRevisionWhenTheMirrorReconnects_isComparedAgain() throws Exception {
+    var _ = atSource.kv().put("saved", "1").join();
+    backUpSource();
+    try (Client client = Client.of(source.endpoint())) {
+      var _ = client.kv().put("lost", "1").join();
+    }
+    try (TcpProxy toSource = before(source);
+        MirrorProcess mirror =
+            MirrorProcess.start(
+                directory,
+                "--from=127.0.0.1:" + toSource.port(),
+                "--endpoints=" + copy.endpoint())) {
+      var _ = mirror.awaitFollowing();
+
+      toSource.refuse();
+      restoreSource();
+      try (Client client = Client.of(source.endpoint())) {
+        var _ = client.kv().put("missed", "2").join();
+        var _ = client.kv().put("new", "2").join();
+      }
+      toSource.heal();
+
+      long deadlineNanos = System.nanoTime() + PATIENCE.toNanos();
+      while (mirror.lines().stream().filter(line -> line.startsWith("equal at ")).count() < 2) {
+        assertThat(System.nanoTime()).as("%s", mirror.lines()).isLessThan(deadlineNanos);
+        TimeUnit.MILLISECONDS.sleep(20);
+      }
+      assertThat(mirror.stop().sourceRevision()).isEqualTo(4);
+      assertThat(keys(atCopy)).containsExactly("missed", "new", "saved");
+    }
+  }
+
+  private void backUpSource() throws Exception {
+    Path data = directory.resolve("source/default.etcd");
+    Path older = directory.resolve("older");
+    source.kill();
+    try (Stream<Path> paths = Files.walk(data)) {
+      for (Path path : paths.toList()) {
+        Files.copy(path, older.resolve(data.relativize(path)));
+      }
+    }
+    source = source.again();
+  }
+
+  private void restoreSource() throws Exception {
+    Path data = directory.resolve("source/default.etcd");
+    source.kill();
+    Files.move(data, directory.resolve("newer"));
+    Files.move(directory.resolve("older"), data);
+    source = source.again();
   }
 
   @Test
