@@ -414,6 +414,7 @@ final class Replica {
     @Override
     public void install(SnapshotMarker snapshot) {
       files.snapshots().install(snapshot);
+      peers.updateBackupFingerprint(files.identity().backupFingerprint());
     }
 
     @Override

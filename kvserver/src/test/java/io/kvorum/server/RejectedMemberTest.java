@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
@@ -27,15 +28,18 @@ class RejectedMemberTest {
 
   @TempDir private Path directory;
   private final List<Thread> running = new ArrayList<>();
+  private final List<StartFailure> failures = new CopyOnWriteArrayList<>();
   private final HttpClient http =
       HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
   private EmbeddedMember a;
   private EmbeddedMember b;
+  private List<EmbeddedMember> cluster;
 
   @BeforeEach
   void choosePorts() throws IOException {
     a = EmbeddedMember.in(directory, "a");
     b = EmbeddedMember.in(directory, "b");
+    cluster = List.of(a, b);
   }
 
   @AfterEach
@@ -60,9 +64,11 @@ class RejectedMemberTest {
   }
 
   private void run(EmbeddedMember member) {
-    try (Member _ = member.start(List.of(a, b))) {
+    try (Member _ = member.start(cluster)) {
       new CountDownLatch(1).await();
-    } catch (StartFailure | InterruptedException stopped) {
+    } catch (StartFailure e) {
+      failures.add(e);
+    } catch (InterruptedException stopped) {
       // The test is done with this member.
     }
   }
@@ -70,7 +76,7 @@ class RejectedMemberTest {
   private void restore(EmbeddedMember member, String value) throws IOException {
     Path file = new TestBackup(4096).created(2, "key", value).writeTo(directory.resolve("backup"));
     String members =
-        List.of(a, b).stream()
+        cluster.stream()
             .map(each -> each.name() + "=" + each.peerUrl())
             .collect(Collectors.joining(","));
     assertThat(
@@ -104,7 +110,9 @@ class RejectedMemberTest {
       }
       TimeUnit.MILLISECONDS.sleep(50);
     }
-    throw new AssertionError("member " + member.name() + " responded with: " + last);
+    AssertionError error = new AssertionError("member " + member.name() + " responded: " + last);
+    failures.forEach(error::addSuppressed);
+    throw error;
   }
 
   @Test
@@ -142,5 +150,27 @@ class RejectedMemberTest {
     start(b);
     var _ = awaitReadyz(a, 200, "ok");
     var _ = awaitReadyz(b, 200, "ok");
+  }
+
+  @Test
+  void memberThatGotItsStateFromASnapshot_peerFromAnotherBackup_rejectsIt() throws Exception {
+    EmbeddedMember empty = EmbeddedMember.in(directory, "empty");
+    cluster = List.of(a, b, empty);
+    restore(a, "1");
+    restore(b, "2");
+    start(empty, a);
+    var _ = awaitReadyz(empty, 200, "ok");
+    Thread first = running.removeLast();
+    first.interrupt();
+    first.join();
+
+    start(b);
+
+    assertThat(awaitReadyz(b, 503, "different backup")).contains("from the same file");
+
+    stopAll();
+    start(empty, b);
+
+    assertThat(awaitReadyz(b, 503, "different backup")).contains("from the same file");
   }
 }

@@ -7,8 +7,10 @@ import io.kvorum.proto.storage.Member;
 import io.kvorum.proto.storage.Membership;
 import io.kvorum.raft.membership.Configuration;
 import io.kvorum.raft.membership.MemberId;
+import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.function.Function;
 
 /// The replicated state other than keys and leases, as published after a batch. Immutable.
@@ -60,5 +62,20 @@ public record ClusterState(Alarms alarms, Membership membership, Optional<Cluste
   /// members.
   public static void found(ApplyBatch batch, List<Member> members) {
     batch.putMeta(StoredFact.MEMBERSHIP.key(), MembershipCommands.founded(members).toByteString());
+  }
+
+  /// Records the backup that a new cluster is restored from. Snapshots carry it to other members.
+  public static void putBackupFingerprint(ApplyBatch batch, long fingerprint) {
+    batch.putMeta(
+        StoredFact.BACKUP_FINGERPRINT.key(),
+        ByteString.copyFrom(ByteBuffer.allocate(Long.BYTES).putLong(fingerprint).flip()));
+  }
+
+  /// Identifies the backup that the state of a store descends from; empty if there is none.
+  public static OptionalLong backupFingerprint(Function<String, Optional<ByteString>> facts) {
+    return facts
+        .apply(StoredFact.BACKUP_FINGERPRINT.key())
+        .map(bytes -> OptionalLong.of(bytes.asReadOnlyByteBuffer().getLong()))
+        .orElse(OptionalLong.empty());
   }
 }

@@ -11,7 +11,9 @@ import io.kvorum.server.command.ProgramOutdated;
 enum StoredFact {
   ALARMS("alarms"),
   MEMBERSHIP("membership"),
-  CLUSTER_VERSION("cluster-version");
+  CLUSTER_VERSION("cluster-version"),
+  /// 8 bytes, big-endian; only in a cluster that was restored from a backup (decision 45).
+  BACKUP_FINGERPRINT("backup-fingerprint");
 
   private final String key;
 

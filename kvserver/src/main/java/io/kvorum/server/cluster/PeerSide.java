@@ -30,6 +30,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
@@ -134,6 +135,11 @@ public final class PeerSide implements RaftPeers, AutoCloseable {
     }
     connections.expect(peers.keySet());
     transport.links().update(peers);
+  }
+
+  /// Has the peers check this member again if a snapshot has changed its backup fingerprint.
+  public void updateBackupFingerprint(OptionalLong fingerprint) {
+    transport.links().updateBackupFingerprint(fingerprint);
   }
 
   /// Opens the peer port. This comes before [#follow], because peers connect back at once.

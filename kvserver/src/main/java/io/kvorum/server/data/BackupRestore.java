@@ -119,8 +119,8 @@ public record BackupRestore(Path file, DigestRule digest, long revisionRaise, Ta
       ApplyBatch batch = store.newBatch();
       // The alarms of the backup are dropped: they describe members of another cluster.
       ClusterState.found(batch, foundation.members());
+      ClusterState.putBackupFingerprint(batch, backup.fingerprint(compacted));
       var _ = batch.commit(RESTORED.index(), RESTORED.term());
-      directory.recordBackup(backup.fingerprint(compacted));
       return store.head();
     }
   }

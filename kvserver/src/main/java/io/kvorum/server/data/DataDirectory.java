@@ -4,7 +4,6 @@ import io.kvorum.raft.log.DirectoryFiles;
 import io.kvorum.raft.log.PrivateFiles;
 import io.kvorum.raft.snapshot.SnapshotFolder;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
 import java.nio.channels.OverlappingFileLockException;
@@ -15,7 +14,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -41,9 +39,6 @@ final class DataDirectory implements AutoCloseable {
 
   /// Exists at the root of every ext4 file system. It is never read, counted or deleted.
   static final String LOST_AND_FOUND = "lost+found";
-
-  /// In a restored member, the fingerprint of its backup: 8 bytes, big-endian (decision 45).
-  private static final String FINGERPRINT = "backup-fingerprint";
 
   private static final String WAL = "wal";
   private static final String DATABASE = "db";
@@ -120,7 +115,6 @@ final class DataDirectory implements AutoCloseable {
       directory = new DataDirectory(member, wal, lockFile, identity, Optional.of(foundation));
       identity.writeInto(member);
       clear(wal);
-      Files.deleteIfExists(member.resolve(FINGERPRINT));
       SnapshotFolder.deleteTree(directory.database());
     } else {
       directory = new DataDirectory(member, wal, lockFile, known.get(), Optional.empty());
@@ -283,31 +277,6 @@ final class DataDirectory implements AutoCloseable {
     identity = identity.withState(StoreIdentity.State.MEMBER);
     identity.writeInto(member);
     foundation = Optional.empty();
-  }
-
-  /// Records the backup that this member is restored from. It is durable after [#founded()].
-  void recordBackup(long fingerprint) throws IOException {
-    try (FileChannel channel =
-        PrivateFiles.open(
-            member.resolve(FINGERPRINT), StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
-      ByteBuffer bytes = ByteBuffer.allocate(Long.BYTES).putLong(fingerprint).flip();
-      while (bytes.hasRemaining()) {
-        channel.write(bytes);
-      }
-      channel.force(true);
-    }
-  }
-
-  /// Reads what [#recordBackup] has written; empty if this member was not restored.
-  OptionalLong backupFingerprint() throws IOException, DataFailure {
-    Path file = member.resolve(FINGERPRINT);
-    if (!Files.exists(file)) {
-      return OptionalLong.empty();
-    }
-    if (Files.size(file) != Long.BYTES) {
-      throw new DataFailure(file + " is damaged; remove this member and add it again");
-    }
-    return OptionalLong.of(ByteBuffer.wrap(Files.readAllBytes(file)).getLong());
   }
 
   /// What the log and the database must be created from; empty once they exist.

@@ -25,7 +25,6 @@ import io.kvorum.server.config.MemberConfig;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;
-import java.util.OptionalLong;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -36,15 +35,13 @@ import org.slf4j.LoggerFactory;
 /// @param snapshots takes snapshots of the store, and installs those that were received
 /// @param configuration the configuration at the store's applied index
 /// @param recovery the open log, which the Raft node owns once it runs
-/// @param backupFingerprint identifies the backup that the member was restored from, if any
 public record MemberFiles(
     DataDirectory directory,
     KnownPeers knownPeers,
     StoreSnapshots snapshots,
     MvccStore store,
     Configuration configuration,
-    Recovery recovery,
-    OptionalLong backupFingerprint)
+    Recovery recovery)
     implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(MemberFiles.class);
 
@@ -139,14 +136,19 @@ public record MemberFiles(
     try {
       received.deleteLeftovers();
       MvccStore store = opened.store();
+      ClusterState.backupFingerprint(store::meta)
+          .ifPresent(
+              fingerprint ->
+                  log.atInfo()
+                      .addKeyValue("backup-fingerprint", Long.toHexString(fingerprint))
+                      .log("the cluster was restored from a backup"));
       return new MemberFiles(
           directory,
           knownPeers,
           new StoreSnapshots(store, directory, received),
           store,
           factsOf(store, config).configurationAt(store.appliedIndex()),
-          opened.recovery(),
-          directory.backupFingerprint());
+          opened.recovery());
     } catch (Throwable failure) {
       try (opened) {
         throw failure;
@@ -188,7 +190,7 @@ public record MemberFiles(
         identity.memberId(),
         identity.storeUuid(),
         recovery.recovered().bootEpoch(),
-        backupFingerprint);
+        ClusterState.backupFingerprint(store::meta));
   }
 
   /// The member that these files belong to.

@@ -49,16 +49,23 @@ final class IncomingHandshake extends ChannelInboundHandlerAdapter {
       answer(greeting, Verdict.WRONG_CERTIFICATE);
       return;
     }
+    PeerIdentity self = server.links().self();
     CompletableFuture<Verdict> judging = server.judge(greeting.version(), greeting.sender());
     var _ = channel.closeFuture().addListener(_ -> judging.cancel(false));
     var _ =
         judging.whenComplete(
             (verdict, failure) ->
-                server.links().sockets().onLoop(() -> judged(greeting, verdict, failure)));
+                server.links().sockets().onLoop(() -> judged(self, greeting, verdict, failure)));
   }
 
-  private void judged(Greeting greeting, @Nullable Verdict verdict, @Nullable Throwable failure) {
-    if (verdict != null) {
+  private void judged(
+      PeerIdentity self,
+      Greeting greeting,
+      @Nullable Verdict verdict,
+      @Nullable Throwable failure) {
+    if (state == State.JUDGED && !self.equals(server.links().self())) {
+      present(greeting); // this member's fingerprint has changed in the meantime
+    } else if (verdict != null) {
       answer(greeting, verdict);
     } else if (failure != null && channel.isActive()) {
       refuse(String.valueOf(failure.getMessage()));

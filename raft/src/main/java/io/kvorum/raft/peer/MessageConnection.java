@@ -15,6 +15,7 @@ import java.io.UncheckedIOException;
 import java.util.Collections;
 import java.util.Iterator;
 import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -279,6 +280,18 @@ final class MessageConnection extends ChannelInboundHandlerAdapter {
     } else {
       context.fireUserEventTriggered(event);
     }
+  }
+
+  /// Stops sending, and closes the connection when the peer has done the same, or after a timeout.
+  void closeGracefully() {
+    sayGoodbye();
+    var _ =
+        channel
+            .eventLoop()
+            .schedule(
+                () -> end("the peer did not respond to the goodbye"),
+                links.sockets().limits().handshake().toMillis(),
+                TimeUnit.MILLISECONDS);
   }
 
   /// Writes the rest of a long message, and then the last one.

@@ -158,6 +158,7 @@ final class PeerDialler {
   /// One attempt: connects, sends the handshake, and judges the reply.
   private final class Attempt extends ChannelInboundHandlerAdapter {
     private final PeerAddress address;
+    private final PeerIdentity self = links.self();
     private final FrameDecoder frames = new FrameDecoder();
     private @Nullable Channel channel; // null until the name is looked up
     private @Nullable ScheduledFuture<?> deadline;
@@ -223,7 +224,7 @@ final class PeerDialler {
                   TimeUnit.MILLISECONDS);
       var _ =
           context.writeAndFlush(
-              Handshakes.greeting(links.self(), Handshakes.Purpose.MESSAGES, context.alloc()));
+              Handshakes.greeting(self, Handshakes.Purpose.MESSAGES, context.alloc()));
     }
 
     @Override
@@ -260,6 +261,11 @@ final class PeerDialler {
 
     private void succeed(Channel accepted, boolean isTwoWay) {
       if (attempt != this) {
+        return;
+      }
+      if (!self.equals(links.self())) { // the peer has accepted an outdated fingerprint
+        abandon();
+        retryLater();
         return;
       }
       attempt = null;

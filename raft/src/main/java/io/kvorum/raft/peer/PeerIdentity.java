@@ -10,7 +10,7 @@ import java.util.UUID;
 /// @param storeUuid drawn when the data directory was created. If a known member id comes with
 ///   another one, that member has lost its votes (raft-M12)
 /// @param bootEpoch how often that data directory was started; from 1
-/// @param backupFingerprint identifies the backup that the member was restored from, if any
+/// @param backupFingerprint identifies the backup that the member's state descends from, if any
 public record PeerIdentity(
     long clusterId,
     MemberId member,
@@ -20,6 +20,10 @@ public record PeerIdentity(
   /// The identity of a member that was not restored from a backup.
   public PeerIdentity(long clusterId, MemberId member, UUID storeUuid, long bootEpoch) {
     this(clusterId, member, storeUuid, bootEpoch, OptionalLong.empty());
+  }
+
+  PeerIdentity withBackupFingerprint(OptionalLong fingerprint) {
+    return new PeerIdentity(clusterId, member, storeUuid, bootEpoch, fingerprint);
   }
 
   public PeerIdentity {

@@ -224,6 +224,13 @@ final class PeerLink {
     }
   }
 
+  /// Replaces the connection, if there is one, without losing a message.
+  void reconnect() {
+    if (connection != null) {
+      connection.closeGracefully();
+    }
+  }
+
   boolean isConnected() {
     return connection != null;
   }

@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
@@ -25,7 +26,6 @@ import org.slf4j.LoggerFactory;
 public final class PeerLinks implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(PeerLinks.class);
 
-  private final PeerIdentity self;
   private final PeerSockets sockets;
   private final PeerListener listener;
   private final RandomGenerator random;
@@ -34,6 +34,9 @@ public final class PeerLinks implements AutoCloseable {
 
   @GuardedBy("changing")
   private boolean isClosed;
+
+  /// Changes only in its backup fingerprint.
+  private volatile PeerIdentity self;
 
   /// Replaced as a whole.
   private volatile Map<MemberId, PeerLink> links = Map.of();
@@ -132,6 +135,22 @@ public final class PeerLinks implements AutoCloseable {
       addresses = where;
       sockets.onLoop(() -> carryOver(before, after, where));
     }
+  }
+
+  /// Sets the fingerprint of this member's state, after a snapshot has replaced it. If it has
+  /// changed, the open connections were accepted for another state, so they are all reopened.
+  public void updateBackupFingerprint(OptionalLong fingerprint) {
+    synchronized (changing) {
+      if (!fingerprint.equals(self.backupFingerprint())) {
+        self = self.withBackupFingerprint(fingerprint);
+        sockets.onLoop(this::reconnectAll);
+      }
+    }
+  }
+
+  private void reconnectAll() {
+    List.copyOf(incoming.values()).forEach(MessageConnection::closeGracefully);
+    links.values().forEach(PeerLink::reconnect);
   }
 
   /// Where a peer is to be found, as told last; nowhere if it is none.

@@ -44,7 +44,6 @@ public final class PeerServer implements AutoCloseable {
   private final Member member;
   private final PeerLinks links;
   private final SnapshotDialler snapshots;
-  private final HandshakeRule rule;
   private final ExecutorService files;
   private final HalfOpen.Places places;
   private final ChannelGroup channels;
@@ -96,7 +95,6 @@ public final class PeerServer implements AutoCloseable {
     this.member = member;
     this.links = links;
     this.snapshots = snapshots;
-    this.rule = new HandshakeRule(links.self(), member.isRemoved());
     this.files =
         Executors.newSingleThreadExecutor(
             Thread.ofPlatform().name("peer-files").daemon(true).factory());
@@ -179,6 +177,7 @@ public final class PeerServer implements AutoCloseable {
       return; // the connection has closed while it waited
     }
     try {
+      HandshakeRule rule = new HandshakeRule(links.self(), member.isRemoved());
       Verdict verdict = rule.judge(version, peer, member.known().find(peer.member()));
       if (verdict == Verdict.ACCEPTED && !member.known().hasRoomFor(peer.member())) {
         result.completeExceptionally(new IOException("too many members have connected"));

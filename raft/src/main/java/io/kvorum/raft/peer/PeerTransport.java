@@ -29,7 +29,7 @@ public final class PeerTransport implements AutoCloseable {
     this.links = links;
     this.snapshots =
         new SnapshotDialler(
-            links.self(), links.sockets(), links::addressesOf, links::invite, links.listener());
+            links::self, links.sockets(), links::addressesOf, links::invite, links.listener());
   }
 
   /// Starts the thread, without any connection.

@@ -18,12 +18,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 
 /// Opens a connection for each snapshot. It tries the addresses of the peer in turn, sends the
 /// handshake and waits for the reply, all on the calling thread. If no address can be connected to,
 /// it invites the peer to open the connection, and waits for that.
 final class SnapshotDialler implements SnapshotNetwork {
-  private final PeerIdentity self;
+  private final Supplier<PeerIdentity> self;
   private final PeerSockets sockets;
   private final Function<MemberId, List<PeerAddress>> addresses;
   private final Predicate<MemberId> invitations;
@@ -37,7 +38,7 @@ final class SnapshotDialler implements SnapshotNetwork {
   /// @param invitations invites a peer, as [PeerLinks#invite] does
   /// @param listener is told how many bytes are sent and received
   SnapshotDialler(
-      PeerIdentity self,
+      Supplier<PeerIdentity> self,
       PeerSockets sockets,
       Function<MemberId, List<PeerAddress>> addresses,
       Predicate<MemberId> invitations,
@@ -128,12 +129,12 @@ final class SnapshotDialler implements SnapshotNetwork {
     Channel channel = connecting.channel();
     SnapshotChannel opened = channel.pipeline().get(SnapshotChannel.class);
     try {
-      opened.write(Handshakes.greeting(self, purpose, channel.alloc()));
+      opened.write(Handshakes.greeting(self.get(), purpose, channel.alloc()));
       Optional<HandshakeReply> reply = Handshakes.readReply(opened.read(limits.handshake()));
       Optional<String> flaw =
           reply.isEmpty()
               ? Optional.of("the reply is not one to a handshake")
-              : Handshakes.flawOf(reply.get(), self, peer);
+              : Handshakes.flawOf(reply.get(), self.get(), peer);
       if (flaw.isPresent()) {
         throw new IOException(address.socket() + ": " + flaw.get());
       }

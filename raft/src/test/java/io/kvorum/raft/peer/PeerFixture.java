@@ -112,7 +112,7 @@ final class PeerFixture {
 
   static SnapshotDialler snapshots(PeerLinks links) {
     return new SnapshotDialler(
-        links.self(), links.sockets(), links::addressesOf, links::invite, links.listener());
+        links::self, links.sockets(), links::addressesOf, links::invite, links.listener());
   }
 
   private void take(Envelope envelope) {

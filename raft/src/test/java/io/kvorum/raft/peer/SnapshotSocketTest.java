@@ -78,7 +78,7 @@ class SnapshotSocketTest {
 
   private SnapshotDialler dialler(PeerIdentity self, InetSocketAddress receiver) {
     return new SnapshotDialler(
-        self,
+        () -> self,
         fixture.sockets(PeerFixture.LIMITS),
         _ -> List.of(PeerAddress.plain(receiver)),
         _ -> false,

@@ -16,6 +16,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -117,13 +119,20 @@ class EtcdImportTest {
     Path other = directory.resolve("other");
     List<String> restore = ServerKind.restore();
     restore.addAll(
-        List.of(backup(), "--data-dir=" + other, "--bump-revision=1000", "--mark-compacted"));
+        List.of(backup(), "--data-dir=" + other.resolve("default.etcd"), "--bump-revision=1000", "--mark-compacted"));
     run(restore);
 
-    ServerProcess.kvorum(directory).close();
+    assertThat(loggedFingerprint(directory)).isEqualTo(loggedFingerprint(other));
+  }
 
-    assertThat(data().resolve("member/backup-fingerprint"))
-        .hasSameBinaryContentAs(other.resolve("member/backup-fingerprint"));
+  private static String loggedFingerprint(Path directory) throws IOException {
+    try (ServerProcess kvorum = ServerProcess.kvorum(directory)) {
+      Matcher line =
+          Pattern.compile("backup-fingerprint\\W+(\\p{XDigit}+)")
+              .matcher(Files.readString(kvorum.output()));
+      assertThat(line.find()).isTrue();
+      return line.group(1);
+    }
   }
 
   @Test
