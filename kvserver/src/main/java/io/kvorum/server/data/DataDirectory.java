@@ -221,8 +221,6 @@ final class DataDirectory implements AutoCloseable {
     try (Stream<Path> entries = Files.list(dataDirectory)) {
       entries
           .filter(entry -> !entry.equals(member) && !entry.endsWith(LOST_AND_FOUND))
-          .filter(entry -> !entry.endsWith(EtcdImport.IN_PROGRESS))
-          .filter(entry -> !String.valueOf(entry.getFileName()).startsWith(EtcdImport.ORIGINAL))
           .sorted()
           .forEach(
               entry ->

@@ -22,16 +22,20 @@ import org.slf4j.LoggerFactory;
 /// Converts a data directory that `etcdutl snapshot restore` has created, and refuses every other
 /// directory of etcd's (decision 45). After a crash, the next start resumes at the same step:
 ///
-/// 1. `member` is renamed to `importing`, and a log in `--wal-dir` is moved there too.
-/// 2. A new `member` is created from it. It counts only once its identity file says so.
-/// 3. `importing` is renamed to `member.etcd`, which is never read again.
+/// 1. etcd's `snap` is moved to `member/importing`, and then its log, wherever that is.
+/// 2. Kvorum's files are created from them. They count only once the identity file says so.
+/// 3. `importing` is renamed to `etcd-original`, which is never read again.
+///
+/// Everything stays inside `member`, which may be a mount point, and which is all that recovery
+/// scripts delete before they restore again.
 final class EtcdImport {
   private static final Logger log = LoggerFactory.getLogger(EtcdImport.class);
 
   static final String IN_PROGRESS = "importing";
-  static final String ORIGINAL = "member.etcd";
+  static final String ORIGINAL = "etcd-original";
 
-  private static final String DATABASE = "snap/db";
+  private static final String SNAP = "snap";
+  private static final String DATABASE = SNAP + "/db";
   private static final String WAL = "wal";
 
   private final Path dataDirectory;
@@ -43,7 +47,7 @@ final class EtcdImport {
   EtcdImport(Path dataDirectory, Optional<Path> logDirectory) {
     this.dataDirectory = dataDirectory;
     this.member = dataDirectory.resolve(DataDirectory.MEMBER);
-    this.source = dataDirectory.resolve(IN_PROGRESS);
+    this.source = member.resolve(IN_PROGRESS);
     this.logDirectory = logDirectory;
   }
 
@@ -54,12 +58,10 @@ final class EtcdImport {
     if (isEtcds()) {
       setAside();
     }
-    if (!Files.isDirectory(source)) {
+    if (!isInProgress()) {
       return;
     }
-    if (logDirectory.isPresent()) {
-      moveLog(logDirectory.get());
-    }
+    moveLog(wal());
     try (DataDirectory directory =
         DataDirectory.open(dataDirectory, logDirectory, this::readFoundation)) {
       Optional<Foundation> foundation = directory.foundation();
@@ -74,12 +76,16 @@ final class EtcdImport {
     }
   }
 
+  private boolean isInProgress() {
+    return Files.isDirectory(source.resolve(SNAP));
+  }
+
   /// Files of etcd do not count next to Kvorum's: an etcd that is started on them by mistake leaves
   /// an empty `snap/db` behind (decision 41).
   private boolean isEtcds() throws IOException {
     if (Files.exists(member.resolve(StoreIdentity.FILE_NAME))
         || Files.exists(member.resolve("db"))
-        || Files.exists(source)) {
+        || isInProgress()) {
       return false;
     }
     return Files.exists(member.resolve(DATABASE))
@@ -115,14 +121,23 @@ final class EtcdImport {
     try (FileChannel channel = FileChannel.open(logs.getFirst(), StandardOpenOption.READ)) {
       DataDirectory.lockShared(channel, logs.getFirst()); // a running etcd has locked its log
       if (!logs.equals(List.of(file))
-          || (logDirectory.isPresent() && !etcdLogs(member.resolve(WAL)).isEmpty())
+          || hasSecondLog()
           || EtcdRestoreLog.read(Channels.newInputStream(channel)).isEmpty()) {
         throw refusal("etcd has run on it, so its log may hold writes that its database lacks");
       }
       var _ = BackupCheck.of(member.resolve(DATABASE), DigestRule.IGNORED);
-      Files.move(member, source, StandardCopyOption.ATOMIC_MOVE);
-      DataDirectory.syncDirectory(dataDirectory);
+      PrivateFiles.createDirectories(source);
+      DataDirectory.syncDirectory(member);
+      Files.move(member.resolve(SNAP), source.resolve(SNAP), StandardCopyOption.ATOMIC_MOVE);
+      DataDirectory.syncDirectory(source);
+      DataDirectory.syncDirectory(member);
     }
+  }
+
+  /// Whether etcd has a log in the default place, although `--wal-dir` names another directory.
+  private boolean hasSecondLog() throws IOException {
+    Path usual = member.resolve(WAL);
+    return !etcdLogs(usual).isEmpty() && !Files.isSameFile(usual, wal());
   }
 
   private DataFailure refusal(String reason) {
@@ -136,7 +151,7 @@ final class EtcdImport {
             + " mirror'. If only member/snap/db is left, restore that file with --skip-hash-check");
   }
 
-  /// Moves etcd's log out of `--wal-dir`, which may be on another file system.
+  /// Moves etcd's log out of the log directory, which may be on another file system.
   private void moveLog(Path directory) throws IOException {
     Path file = directory.resolve(EtcdRestoreLog.FILE_NAME);
     if (!Files.exists(file)) {
@@ -169,12 +184,12 @@ final class EtcdImport {
   }
 
   private void keepOriginal() throws IOException {
-    Path original = dataDirectory.resolve(ORIGINAL);
+    Path original = member.resolve(ORIGINAL);
     for (int number = 2; Files.exists(original); number++) {
-      original = dataDirectory.resolve(ORIGINAL + "." + number);
+      original = member.resolve(ORIGINAL + "." + number);
     }
     Files.move(source, original, StandardCopyOption.ATOMIC_MOVE);
-    DataDirectory.syncDirectory(dataDirectory);
+    DataDirectory.syncDirectory(member);
     log.atInfo()
         .addKeyValue("original", original)
         .log("imported etcd's data directory; the original is no longer needed");

@@ -36,7 +36,7 @@ public record OfflineBackup(Path dataDirectory, Optional<Path> logDirectory) {
 
   /// Entries that are not copied. Closing a copied `LOCK` would also release the lock on it.
   private static final Set<String> SKIPPED =
-      Set.of("LOCK", "tmp", "wal", DataDirectory.LOST_AND_FOUND);
+      Set.of("LOCK", "tmp", "wal", DataDirectory.LOST_AND_FOUND, EtcdImport.IN_PROGRESS);
 
   /// Writes the backup durably. The file gets its name only when it is complete.
   ///
@@ -111,7 +111,7 @@ public record OfflineBackup(Path dataDirectory, Optional<Path> logDirectory) {
     try (Stream<Path> entries = Files.list(from)) {
       for (Path entry : entries.toList()) {
         String name = String.valueOf(entry.getFileName());
-        if (SKIPPED.contains(name)) {
+        if (SKIPPED.contains(name) || name.startsWith(EtcdImport.ORIGINAL)) {
           continue;
         }
         if (Files.isDirectory(entry)) {

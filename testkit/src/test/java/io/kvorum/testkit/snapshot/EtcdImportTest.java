@@ -22,6 +22,8 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// Starts Kvorum on directories that etcdutl or etcd has written (decision 45).
 @Timeout(300)
@@ -108,8 +110,8 @@ class EtcdImportTest {
       }
     }
 
-    assertThat(data().resolve("member.etcd/snap/db")).exists();
-    assertThat(data().resolve("member.etcd/wal").resolve(LOG)).exists();
+    assertThat(data().resolve("member/etcd-original/snap/db")).exists();
+    assertThat(data().resolve("member/etcd-original/wal").resolve(LOG)).exists();
     assertThat(wal.resolve(LOG)).doesNotExist();
   }
 
@@ -138,13 +140,38 @@ class EtcdImportTest {
   @Test
   void interruptedImport_startedAgain_isCompleted() throws Exception {
     restore();
-    Files.move(data().resolve("member"), data().resolve("importing"));
+    Path importing = Files.createDirectory(data().resolve("member/importing"));
+    Files.move(data().resolve("member/snap"), importing.resolve("snap"));
 
     try (ServerProcess kvorum = ServerProcess.kvorum(directory)) {
       assertServes(kvorum, 2, "saved");
     }
 
-    assertThat(data().resolve("importing")).doesNotExist();
+    assertThat(importing).doesNotExist();
+  }
+
+  /// Recovery scripts delete only `member` before they restore again. It may be a mount point.
+  @Test
+  void restoredByEtcdutl_imported_changesNothingOutsideMember() throws Exception {
+    restore();
+    Path member = data().resolve("member");
+    Object inode = Files.getAttribute(member, "fileKey");
+
+    ServerProcess.kvorum(directory).close();
+
+    assertThat(data().toFile().list()).containsExactly("member");
+    assertThat(Files.getAttribute(member, "fileKey")).isEqualTo(inode);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"member/./wal", "member/log"})
+  void logDirectoryInsideMember_started_isImported(String path) throws Exception {
+    String flag = "--wal-dir=" + data().resolve(path);
+    restore(flag);
+
+    try (ServerProcess kvorum = ServerProcess.kvorum(directory, flag)) {
+      assertServes(kvorum, 2, "saved");
+    }
   }
 
   @Test
