@@ -243,10 +243,7 @@ public final class SnapshotCommand {
     String directory = given.text("data-dir");
     Path data = Path.of(directory.isEmpty() ? name + ".etcd" : directory);
     Optional<Path> log =
-        Optional.of(given.text("wal-dir"))
-            .filter(text -> !text.isEmpty())
-            .map(Path::of)
-            .filter(path -> !path.equals(data.resolve("member").resolve("wal")));
+        Optional.of(given.text("wal-dir")).filter(text -> !text.isEmpty()).map(Path::of);
     return new BackupRestore.Target(name, cluster, data, log);
   }
 }

@@ -55,12 +55,15 @@ public record BackupRestore(Path file, DigestRule digest, long revisionRaise, Ta
   /// @throws DataFailure if the directories cannot be used
   public long run(LogOptions logOptions, LongConsumer progress) throws IOException, DataFailure {
     Foundation foundation = Foundation.ofFounder(target.name(), target.cluster());
-    try (RestoreFolder folder = RestoreFolder.open(target.dataDirectory(), target.logDirectory())) {
+    Optional<Path> innerLog = logInsideMember();
+    Optional<Path> outerLog = innerLog.isPresent() ? Optional.empty() : target.logDirectory();
+    try (RestoreFolder folder = RestoreFolder.open(target.dataDirectory(), outerLog)) {
+      Optional<Path> log = innerLog.map(folder.unfinished()::resolve).or(() -> outerLog);
       long revision;
       requireSpace();
       try (BackupFile backup = BackupFile.open(file, digest);
           DataDirectory directory =
-              DataDirectory.open(folder.unfinished(), target.logDirectory(), () -> foundation)) {
+              DataDirectory.open(folder.unfinished(), log, () -> foundation)) {
         folder.claimLog();
         try {
           revision = fill(directory, foundation, backup, revisionRaise, progress);
@@ -74,6 +77,17 @@ public record BackupRestore(Path file, DigestRule digest, long revisionRaise, Ta
     } catch (StoreUnusable | StorageFailure e) {
       throw new DataFailure(e);
     }
+  }
+
+  /// The log directory relative to the data directory, if it is inside `member`. Such a log is
+  /// created with the other files, and moves into place with them.
+  private Optional<Path> logInsideMember() {
+    Path data = target.dataDirectory().toAbsolutePath().normalize();
+    return target
+        .logDirectory()
+        .map(log -> log.toAbsolutePath().normalize())
+        .filter(log -> log.startsWith(data.resolve(DataDirectory.MEMBER)))
+        .map(data::relativize);
   }
 
   /// Refuses a disk that cannot even hold a copy of the file.

@@ -36,6 +36,8 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// Restores members from backups (decision 33).
 class BackupRestoreTest {
@@ -111,6 +113,18 @@ class BackupRestoreTest {
         }
       }
     }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"member/./wal", "member/log"})
+  void logDirectoryInsideMember_restored_hasTheLog(String path) throws Exception {
+    var _ = new RandomHistory(1, 5).backup().writeTo(file);
+    log = data.resolve(path);
+
+    var _ = restoreWithLog();
+
+    assertThat(DataDirectory.hasEntries(log)).isTrue();
+    assertThat(data.toFile().list()).containsExactly("member");
   }
 
   @Test
