@@ -38,6 +38,7 @@ final class PeerDialler {
   private int failures; // since a connection was open, or the peer has appeared
   private int refusals; // in a row
   private boolean isGoneReported = true; // false only after a connection to an address has ended
+  private boolean isRejected; // by the peer, since a connection was open or it has appeared
   private @Nullable Attempt attempt;
   private @Nullable ScheduledFuture<?> retry;
 
@@ -65,17 +66,21 @@ final class PeerDialler {
   }
 
   /// Whether messages may go over this connection: its address must still be listed, or if the peer
-  /// has opened it, it must be encrypted like all addresses of the peer.
+  /// has opened it, it must be encrypted like all addresses of the peer, and the peer must not have
+  /// rejected this member.
   boolean allows(MessageConnection connection) {
     return connection
         .dialled()
         .map(addresses::contains)
-        .orElseGet(() -> connection.isEncrypted() || PeerAddress.allowPlainText(addresses));
+        .orElseGet(
+            () ->
+                !isRejected && (connection.isEncrypted() || PeerAddress.allowPlainText(addresses)));
   }
 
   /// The peer is running. Tries all addresses again, beginning at once.
   void hurry() {
     failures = 0;
+    isRejected = false;
     backoff.reset();
     if (attempt != null && !attempt.isConnected()) {
       attempt.abandon(); // it may have begun before the peer did listen
@@ -247,10 +252,11 @@ final class PeerDialler {
         links.identify(reply, isTwoWay -> succeed(answered, isTwoWay));
         return;
       }
-      end(flaw.get());
       if (Handshakes.adviceFor(reply.getVerdict()).isPresent()) {
+        isRejected = true;
         links.listener().rejected(peer, flaw.get());
       }
+      end(flaw.get());
       if (reply.getVerdict() == HandshakeReply.Verdict.REMOVED
           && reply.getClusterId() == links.self().clusterId()) {
         Set<MemberId> voters = new TreeSet<>();
@@ -270,6 +276,7 @@ final class PeerDialler {
       }
       attempt = null;
       failures = 0;
+      isRejected = false;
       backoff.reset();
       complaints.clear();
       frames.allow(links.sockets().limits().frameBytes());

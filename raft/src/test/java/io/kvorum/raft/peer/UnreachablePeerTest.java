@@ -203,6 +203,25 @@ class UnreachablePeerTest {
     assertThat(second.events.count("connected 1 INCOMING")).isZero();
   }
 
+  /// Using the peer's connection would hide the rejection, and the peer would ignore the messages.
+  @Test
+  void peerThatRejectsThisMember_connects_getsNothingOnItsConnection() throws Exception {
+    Path files = Files.createDirectories(directory.resolve("of-" + SECOND));
+    KnownPeers.open(DirectoryFiles.at(files), SECOND_IDENTITY.storeUuid())
+        .remember(new PeerIdentity(FIRST_IDENTITY.clusterId(), FIRST, new UUID(9, 9), 1));
+    TransportNode second = start(SECOND_IDENTITY, NO_SNAPSHOTS);
+    first.follow(SECOND, second.addresses());
+    second.events.await("refused: member 1: store replaced");
+
+    second.follow(FIRST, first.addresses());
+    second.events.await("connected 1 OUTGOING");
+    assertThat(second.send(FIRST, 3)).isTrue();
+    assertThat(first.nextDelivered()).isEqualTo(3);
+    awaitTwoMoreFailures();
+
+    assertThat(first.events.all).doesNotContain("connected 2 OUTGOING");
+  }
+
   @Test
   void unreachablePeer_needsASnapshot_connectsForIt() throws Exception {
     try (SnapshotFixture members =
