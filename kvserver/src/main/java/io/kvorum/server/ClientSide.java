@@ -55,7 +55,13 @@ final class ClientSide implements AutoCloseable {
     if (port != null || replica.peers().rejections().isEmpty()) {
       return;
     }
-    tls = startTls();
+    if (config.listeners().isEncryptedForClients()) {
+      try {
+        tls = Optional.of(Tls.startPreferringHttp1(config.encryption().clients()));
+      } catch (IOException e) {
+        throw new StartFailure(e);
+      }
+    }
     UnavailableEndpoint http =
         new UnavailableEndpoint(
             () ->
@@ -91,12 +97,12 @@ final class ClientSide implements AutoCloseable {
             api.quota().quotaBytes(),
             config.reportedVersion(),
             config.gates()));
-    if (port == null) {
-      tls = startTls();
-    } else {
+    if (port != null) {
       port.close(); // it has only reported rejections
       port = null;
+      tls.ifPresent(Tls::close);
     }
+    tls = startTls();
     traces = startTraces();
     ListenPoint.GrpcCalls calls = api.bind(watches, defragmentation(), traces);
     HttpEndpoints http = httpEndpoints(calls);

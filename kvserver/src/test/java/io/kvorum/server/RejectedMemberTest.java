@@ -3,6 +3,8 @@ package io.kvorum.server;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.server.backup.TestBackup;
+import io.kvorum.server.config.MemberConfig.TlsConfig;
+import io.kvorum.server.tls.TestAuthority;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -21,6 +23,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /// A member that its peers reject says why, and what to do about it.
 class RejectedMemberTest {
@@ -29,8 +33,8 @@ class RejectedMemberTest {
   @TempDir private Path directory;
   private final List<Thread> running = new ArrayList<>();
   private final List<StartFailure> failures = new CopyOnWriteArrayList<>();
-  private final HttpClient http =
-      HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+  private HttpClient http = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+  private String scheme = "http";
   private EmbeddedMember a;
   private EmbeddedMember b;
   private List<EmbeddedMember> cluster;
@@ -63,8 +67,8 @@ class RejectedMemberTest {
     }
   }
 
-  private void run(EmbeddedMember member) {
-    try (Member _ = member.start(cluster)) {
+  private void run(EmbeddedMember member, String... flags) {
+    try (Member _ = member.start(cluster, flags)) {
       new CountDownLatch(1).await();
     } catch (StartFailure e) {
       failures.add(e);
@@ -94,7 +98,7 @@ class RejectedMemberTest {
   /// Polls `/readyz?verbose` until it has this status, and returns the body.
   private String awaitReadyz(EmbeddedMember member, int status, String text)
       throws InterruptedException {
-    URI uri = URI.create("http://127.0.0.1:" + member.clientPort() + "/readyz?verbose");
+    URI uri = URI.create(scheme + "://127.0.0.1:" + member.clientPort() + "/readyz?verbose");
     long deadlineNanos = System.nanoTime() + TIMEOUT.toNanos();
     String last = "no response";
     while (System.nanoTime() < deadlineNanos) {
@@ -170,6 +174,29 @@ class RejectedMemberTest {
 
     stopAll();
     start(empty, b);
+
+    assertThat(awaitReadyz(b, 503, "different backup")).contains("from the same file");
+  }
+
+  @ParameterizedTest
+  @EnumSource(TestAuthority.Engine.class)
+  void rejectedMemberWithTls_clientOffersHttp2Too_hasTheCauseInReadyz(TestAuthority.Engine engine)
+      throws Exception {
+    TestAuthority ca = new TestAuthority(directory.resolve("ca"), engine);
+    TlsConfig.KeyPair keys = ca.issue("b", "127.0.0.1");
+    http.shutdownNow();
+    http = HttpClient.newBuilder().sslContext(ca.contextOf("client")).build();
+    scheme = "https";
+    String[] flags = {
+      "--listen-client-urls=https://127.0.0.1:" + b.clientPort(),
+      "--cert-file=" + keys.certificate(),
+      "--key-file=" + keys.key()
+    };
+    restore(a, "1");
+    restore(b, "2");
+
+    start(a);
+    running.add(Thread.ofPlatform().start(() -> run(b, flags)));
 
     assertThat(awaitReadyz(b, 503, "different backup")).contains("from the same file");
   }

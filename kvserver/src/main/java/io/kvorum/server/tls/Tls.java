@@ -66,6 +66,7 @@ public final class Tls implements AutoCloseable {
 
   private final Side side;
   private final TlsConfig config;
+  private final List<String> protocols;
   private final ScheduledExecutorService renewals;
   private final Map<Channel, Identified> identified = new ConcurrentHashMap<>();
   private final AtomicLong rejectedConnections = new AtomicLong();
@@ -101,10 +102,11 @@ public final class Tls implements AutoCloseable {
   @SuppressWarnings("ArrayRecordComponent") // never compared
   private record Identified(X509Certificate[] chain, Presenter presenter) {}
 
-  private Tls(Side side, TlsConfig config, Credentials credentials) {
+  private Tls(Side side, TlsConfig config, List<String> protocols) throws IOException {
     this.side = side;
     this.config = config;
-    this.credentials = credentials;
+    this.protocols = protocols;
+    this.credentials = credentials(side, config, protocols);
     this.renewals =
         Executors.newSingleThreadScheduledExecutor(
             Thread.ofPlatform().name("certificates").daemon().factory());
@@ -117,15 +119,21 @@ public final class Tls implements AutoCloseable {
   ///
   /// @throws IOException if they cannot be used; the message says which file is wrong
   public static Tls start(Side side, TlsConfig config) throws IOException {
-    return new Tls(side, config, credentials(side, config));
+    return new Tls(side, config, side.protocols());
   }
 
-  private static Credentials credentials(Side side, TlsConfig config) throws IOException {
+  /// Like [#start] for clients, but ALPN selects HTTP/2 only if a client offers nothing else.
+  public static Tls startPreferringHttp1(TlsConfig config) throws IOException {
+    return new Tls(Side.CLIENT, config, Side.CLIENT.protocols().reversed());
+  }
+
+  private static Credentials credentials(Side side, TlsConfig config, List<String> protocols)
+      throws IOException {
     if (config.selfSigned().isPresent()) {
       SelfSignedCertificate.ensure(config.presented().orElseThrow(), config.selfSigned().get());
     }
     try {
-      return Credentials.of(Credentials.read(config), config, side.protocols());
+      return Credentials.of(Credentials.read(config), config, protocols);
     } catch (GeneralSecurityException e) {
       throw new IOException("cannot use the certificates for " + side + " connections", e);
     }
@@ -159,7 +167,7 @@ public final class Tls implements AutoCloseable {
       TlsConfig config, SocketChannel channel, InputStream input, String host) throws IOException {
     SSLSocket socket =
         (SSLSocket)
-            credentials(Side.PEER, config)
+            credentials(Side.PEER, config, Side.PEER.protocols())
                 .diallingSockets()
                 .getSocketFactory()
                 .createSocket(new ChannelSocket(channel, input), host, 0, true);
@@ -324,7 +332,7 @@ public final class Tls implements AutoCloseable {
       boolean isSettled = files.equals(lastSeen); // whoever replaces several files needs a moment
       lastSeen = files;
       if (isSettled && !credentials.areFrom(files)) {
-        credentials = Credentials.of(files, config, side.protocols());
+        credentials = Credentials.of(files, config, protocols);
         log.atInfo()
             .addKeyValue("endpoint", side)
             .addKeyValue("expiry", credentials.expiry().map(Instant::toString).orElse("none"))
