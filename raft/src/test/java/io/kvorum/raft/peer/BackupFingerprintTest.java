@@ -21,7 +21,8 @@ import org.junit.jupiter.api.io.TempDir;
 class BackupFingerprintTest {
   private static final OptionalLong RESTORED = OptionalLong.of(17);
 
-  private final TransportNode first = new TransportNode(FIRST_IDENTITY, LIMITS, PeerEncryption.NONE);
+  private final TransportNode first =
+      new TransportNode(FIRST_IDENTITY, LIMITS, PeerEncryption.NONE);
   private final TransportNode second =
       new TransportNode(
           SECOND_IDENTITY.withBackupFingerprint(RESTORED), LIMITS, PeerEncryption.NONE);

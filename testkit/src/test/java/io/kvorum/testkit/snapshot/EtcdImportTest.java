@@ -121,7 +121,11 @@ class EtcdImportTest {
     Path other = directory.resolve("other");
     List<String> restore = ServerKind.restore();
     restore.addAll(
-        List.of(backup(), "--data-dir=" + other.resolve("default.etcd"), "--bump-revision=1000", "--mark-compacted"));
+        List.of(
+            backup(),
+            "--data-dir=" + other.resolve("default.etcd"),
+            "--bump-revision=1000",
+            "--mark-compacted"));
     run(restore);
 
     assertThat(loggedFingerprint(directory)).isEqualTo(loggedFingerprint(other));
