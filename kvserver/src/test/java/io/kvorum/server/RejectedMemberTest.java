@@ -3,6 +3,8 @@ package io.kvorum.server;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.server.backup.TestBackup;
+import io.kvorum.server.config.MemberConfig.TlsConfig;
+import io.kvorum.server.tls.TestAuthority;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -13,6 +15,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
@@ -20,6 +23,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /// A member that its peers reject says why, and what to do about it.
 class RejectedMemberTest {
@@ -27,15 +32,18 @@ class RejectedMemberTest {
 
   @TempDir private Path directory;
   private final List<Thread> running = new ArrayList<>();
-  private final HttpClient http =
-      HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+  private final List<StartFailure> failures = new CopyOnWriteArrayList<>();
+  private HttpClient http = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+  private String scheme = "http";
   private EmbeddedMember a;
   private EmbeddedMember b;
+  private List<EmbeddedMember> cluster;
 
   @BeforeEach
   void choosePorts() throws IOException {
     a = EmbeddedMember.in(directory, "a");
     b = EmbeddedMember.in(directory, "b");
+    cluster = List.of(a, b);
   }
 
   @AfterEach
@@ -59,10 +67,12 @@ class RejectedMemberTest {
     }
   }
 
-  private void run(EmbeddedMember member) {
-    try (Member _ = member.start(List.of(a, b))) {
+  private void run(EmbeddedMember member, String... flags) {
+    try (Member _ = member.start(cluster, flags)) {
       new CountDownLatch(1).await();
-    } catch (StartFailure | InterruptedException stopped) {
+    } catch (StartFailure e) {
+      failures.add(e);
+    } catch (InterruptedException stopped) {
       // The test is done with this member.
     }
   }
@@ -70,7 +80,7 @@ class RejectedMemberTest {
   private void restore(EmbeddedMember member, String value) throws IOException {
     Path file = new TestBackup(4096).created(2, "key", value).writeTo(directory.resolve("backup"));
     String members =
-        List.of(a, b).stream()
+        cluster.stream()
             .map(each -> each.name() + "=" + each.peerUrl())
             .collect(Collectors.joining(","));
     assertThat(
@@ -88,7 +98,7 @@ class RejectedMemberTest {
   /// Polls `/readyz?verbose` until it has this status, and returns the body.
   private String awaitReadyz(EmbeddedMember member, int status, String text)
       throws InterruptedException {
-    URI uri = URI.create("http://127.0.0.1:" + member.clientPort() + "/readyz?verbose");
+    URI uri = URI.create(scheme + "://127.0.0.1:" + member.clientPort() + "/readyz?verbose");
     long deadlineNanos = System.nanoTime() + TIMEOUT.toNanos();
     String last = "no response";
     while (System.nanoTime() < deadlineNanos) {
@@ -104,7 +114,9 @@ class RejectedMemberTest {
       }
       TimeUnit.MILLISECONDS.sleep(50);
     }
-    throw new AssertionError("member " + member.name() + " responded with: " + last);
+    AssertionError error = new AssertionError("member " + member.name() + " responded: " + last);
+    failures.forEach(error::addSuppressed);
+    throw error;
   }
 
   @Test
@@ -142,5 +154,50 @@ class RejectedMemberTest {
     start(b);
     var _ = awaitReadyz(a, 200, "ok");
     var _ = awaitReadyz(b, 200, "ok");
+  }
+
+  @Test
+  void memberThatGotItsStateFromASnapshot_peerFromAnotherBackup_rejectsIt() throws Exception {
+    EmbeddedMember empty = EmbeddedMember.in(directory, "empty");
+    cluster = List.of(a, b, empty);
+    restore(a, "1");
+    restore(b, "2");
+    start(empty, a);
+    var _ = awaitReadyz(empty, 200, "ok");
+    Thread first = running.removeLast();
+    first.interrupt();
+    first.join();
+
+    start(b);
+
+    assertThat(awaitReadyz(b, 503, "different backup")).contains("from the same file");
+
+    stopAll();
+    start(empty, b);
+
+    assertThat(awaitReadyz(b, 503, "different backup")).contains("from the same file");
+  }
+
+  @ParameterizedTest
+  @EnumSource(TestAuthority.Engine.class)
+  void rejectedMemberWithTls_clientOffersHttp2Too_hasTheCauseInReadyz(TestAuthority.Engine engine)
+      throws Exception {
+    TestAuthority ca = new TestAuthority(directory.resolve("ca"), engine);
+    TlsConfig.KeyPair keys = ca.issue("b", "127.0.0.1");
+    http.shutdownNow();
+    http = HttpClient.newBuilder().sslContext(ca.contextOf("client")).build();
+    scheme = "https";
+    String[] flags = {
+      "--listen-client-urls=https://127.0.0.1:" + b.clientPort(),
+      "--cert-file=" + keys.certificate(),
+      "--key-file=" + keys.key()
+    };
+    restore(a, "1");
+    restore(b, "2");
+
+    start(a);
+    running.add(Thread.ofPlatform().start(() -> run(b, flags)));
+
+    assertThat(awaitReadyz(b, 503, "different backup")).contains("from the same file");
   }
 }
