@@ -117,8 +117,9 @@ final class Endpoints implements AutoCloseable {
     }
     int index = channels.indexOf(failed);
     ManagedChannel channel = channels.get(index);
-    if (channel.getState(false) == ConnectivityState.TRANSIENT_FAILURE) {
-      // Otherwise the next call would fail with this status before there is a new connection.
+    if (channel.getState(false) != ConnectivityState.READY) {
+      // Otherwise the next call would fail with this status before there is a new connection. The
+      // state may still be CONNECTING, because gRPC fails the waiting calls before it changes it.
       channel.enterIdle();
     }
     return Status.UNAVAILABLE

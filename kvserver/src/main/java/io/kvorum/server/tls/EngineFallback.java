@@ -1,5 +1,6 @@
 package io.kvorum.server.tls;
 
+import java.nio.channels.ClosedChannelException;
 import java.security.PublicKey;
 import java.security.cert.X509Certificate;
 import java.security.interfaces.ECPublicKey;
@@ -51,7 +52,7 @@ final class EngineFallback {
     if (pointsToBoringSsl(failure)) {
       makeRoom(trialStartNanos.keySet());
       trialStartNanos.put(host, nowNanos);
-    } else {
+    } else if (!(failure instanceof ClosedChannelException)) { // such as a TCP health check
       trialStartNanos.remove(host);
     }
   }
