@@ -2,8 +2,10 @@ package io.kvorum.testkit.hostile;
 
 import static com.google.protobuf.ByteString.copyFromUtf8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
+import io.grpc.StatusRuntimeException;
 import io.kvorum.proto.etcd.DeleteRangeRequest;
 import io.kvorum.proto.etcd.LeaseGrantRequest;
 import io.kvorum.proto.etcd.LeaseRevokeRequest;
@@ -101,19 +103,27 @@ class MemoryAttacksTest {
             .put(PutRequest.newBuilder().setKey(key).setLease(byRevoke ? lease : 0).build());
       }
 
-      if (byRevoke) {
-        session.lease().leaseRevoke(LeaseRevokeRequest.newBuilder().setID(lease).build());
-      } else {
-        session
-            .kv()
-            .deleteRange(
-                DeleteRangeRequest.newBuilder()
-                    .setKey(NUMBERED_KEYS.getKey())
-                    .setRangeEnd(NUMBERED_KEYS.getRangeEnd())
-                    .build());
+      try {
+        if (byRevoke) {
+          session.lease().leaseRevoke(LeaseRevokeRequest.newBuilder().setID(lease).build());
+        } else {
+          session
+              .kv()
+              .deleteRange(
+                  DeleteRangeRequest.newBuilder()
+                      .setKey(NUMBERED_KEYS.getKey())
+                      .setRangeEnd(NUMBERED_KEYS.getRangeEnd())
+                      .build());
+        }
+      } catch (StatusRuntimeException e) {
+        // On a busy machine, applying the command takes longer than the member lets a call wait.
+        assertThat(e).hasMessageContaining("etcdserver: request timed out");
       }
 
-      assertThat(session.kv().range(NUMBERED_KEYS).getCount()).isZero();
+      await()
+          .atMost(Duration.ofMinutes(2))
+          .ignoreExceptionsInstanceOf(StatusRuntimeException.class)
+          .until(() -> session.kv().range(NUMBERED_KEYS).getCount() == 0);
     }
   }
 
