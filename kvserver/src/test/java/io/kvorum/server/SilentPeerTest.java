@@ -64,6 +64,26 @@ class SilentPeerTest {
     }
   }
 
+  /// Otherwise concurrent requests would overwrite each other's certificate and key.
+  @Test
+  void peerAutoTls_membersAreFetched_certificateExistsBeforeTheFirstRequest() throws Exception {
+    EmbeddedMember joiner = EmbeddedMember.in(directory, "joiner");
+    TlsConfig tls = joiner.config(List.of(joiner), "--peer-auto-tls").encryption().members();
+    try (ExecutorService executor = Executors.newCachedThreadPool();
+        ServerSocket peer = silentPeer()) {
+      io.kvorum.proto.storage.Member member =
+          io.kvorum.proto.storage.Member.newBuilder()
+              .addPeerUrls("https://127.0.0.1:" + peer.getLocalPort())
+              .build();
+
+      var _ = executor.submit(() -> RemoteCluster.of(List.of(member), tls).ask());
+
+      try (Socket _ = peer.accept()) {
+        assertThat(tls.presented().orElseThrow().certificate()).isNotEmptyFile();
+      }
+    }
+  }
+
   private static boolean isOpen(Socket socket) throws IOException {
     socket.setSoTimeout(1);
     try {

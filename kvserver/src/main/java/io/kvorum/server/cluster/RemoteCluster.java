@@ -5,6 +5,7 @@ import io.kvorum.raft.membership.MemberId;
 import io.kvorum.server.config.InitialCluster;
 import io.kvorum.server.config.MemberConfig.TlsConfig;
 import io.kvorum.server.logging.StartupWait;
+import io.kvorum.server.tls.Tls;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -20,10 +21,14 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// Asks other members about their cluster over their peer ports. A member without data does so
 /// before it starts (spec/operations.md §5.1).
 public final class RemoteCluster {
+  private static final Logger log = LoggerFactory.getLogger(RemoteCluster.class);
+
   private static final Duration QUICK = Duration.ofSeconds(1);
   private static final Duration PATIENT = Duration.ofSeconds(10);
   private static final Duration HEDGING_DELAY = Duration.ofMillis(250);
@@ -94,7 +99,7 @@ public final class RemoteCluster {
   public static Optional<String> twinOf(
       MemberId self, long clusterId, List<String> ownUrls, TlsConfig tls) {
     return firstResponse(
-        ownUrls, url -> Optional.of(url).filter(_ -> isAnswered(url, self, clusterId, tls)));
+        ownUrls, tls, url -> Optional.of(url).filter(_ -> isAnswered(url, self, clusterId, tls)));
   }
 
   private static boolean isAnswered(String url, MemberId self, long clusterId, TlsConfig tls) {
@@ -122,13 +127,19 @@ public final class RemoteCluster {
   /// Returns the first usable answer that a peer gives at `path`.
   private <T> Optional<T> first(
       Duration patience, String path, Function<PeerPage, Optional<T>> read) {
-    return firstResponse(peers, url -> PeerPage.get(url, path, patience, tls).flatMap(read));
+    return firstResponse(peers, tls, url -> PeerPage.get(url, path, patience, tls).flatMap(read));
   }
 
   /// Sends hedged requests and returns the first usable response. The next URL is tried as soon as
   /// a request fails or [#HEDGING_DELAY] passes, so that a silent peer does not hold up the rest.
   private static <T> Optional<T> firstResponse(
-      List<String> urls, Function<String, Optional<T>> request) {
+      List<String> urls, TlsConfig tls, Function<String, Optional<T>> request) {
+    try {
+      Tls.generateCertificate(tls); // the requests would race to do so, and may be interrupted
+    } catch (IOException e) {
+      log.atWarn().addKeyValue("error", e).log("cannot generate the peer certificate");
+      return Optional.empty();
+    }
     ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
     CompletionService<Optional<T>> responses = new ExecutorCompletionService<>(threads);
     Iterator<String> remaining = urls.iterator();

@@ -127,11 +127,17 @@ public final class Tls implements AutoCloseable {
     return new Tls(Side.CLIENT, config, Side.CLIENT.protocols().reversed());
   }
 
-  private static Credentials credentials(Side side, TlsConfig config, List<String> protocols)
-      throws IOException {
+  /// Generates the certificate for `--auto-tls` or `--peer-auto-tls`, unless it exists. Not
+  /// thread-safe: call it before several threads use `config`.
+  public static void generateCertificate(TlsConfig config) throws IOException {
     if (config.selfSigned().isPresent()) {
       SelfSignedCertificate.ensure(config.presented().orElseThrow(), config.selfSigned().get());
     }
+  }
+
+  private static Credentials credentials(Side side, TlsConfig config, List<String> protocols)
+      throws IOException {
+    generateCertificate(config);
     try {
       return Credentials.of(Credentials.read(config), config, protocols);
     } catch (GeneralSecurityException e) {
