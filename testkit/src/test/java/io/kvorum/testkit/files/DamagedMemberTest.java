@@ -2,6 +2,7 @@ package io.kvorum.testkit.files;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
@@ -151,10 +152,7 @@ class DamagedMemberTest {
       assertStopsWithFileAndRemedy();
 
       Path received = home.resolve("data/member/snap");
-      long deadlineNanos = System.nanoTime() + LIMIT.toNanos();
-      while (!hasDiscardedSnapshot(joiner, received) && System.nanoTime() < deadlineNanos) {
-        Thread.sleep(20);
-      }
+      await().atMost(LIMIT).until(() -> hasDiscardedSnapshot(joiner, received));
       assertThat(joiner.isAlive()).isTrue();
       assertThat(joiner.output())
           .content()
