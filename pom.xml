@@ -23,7 +23,7 @@
     <module>raft</module>
     <module>lease</module>
     <module>client-java</module>
-    <module>kvctl</module>
+    <module>cli</module>
     <module>kvserver</module>
     <module>testkit</module>
     <module>mvcc</module>
@@ -132,7 +132,7 @@
       </dependency>
       <dependency>
         <groupId>io.kvorum</groupId>
-        <artifactId>kvorum-ctl</artifactId>
+        <artifactId>kvorum-cli</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -488,7 +488,7 @@
                     <!-- Found through JUnit's and SLF4J's service files, or needed in test class paths only. -->
                     <ignored>org.junit.jupiter:junit-jupiter-engine</ignored>
                     <ignored>ch.qos.logback:logback-classic</ignored>
-                    <ignored>io.kvorum:kvorum-ctl</ignored>
+                    <ignored>io.kvorum:kvorum-cli</ignored>
                     <!-- The native library, loaded by netty-transport-classes-epoll. -->
                     <ignored>io.netty:netty-transport-native-epoll</ignored>
                     <!-- The same for netty-handler. -->

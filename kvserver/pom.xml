@@ -44,7 +44,7 @@
          and output forms. -->
     <dependency>
       <groupId>io.kvorum</groupId>
-      <artifactId>kvorum-ctl</artifactId>
+      <artifactId>kvorum-cli</artifactId>
     </dependency>
     <dependency>
       <groupId>com.google.protobuf</groupId>

@@ -1,6 +1,6 @@
 package io.kvorum.server;
 
-import io.kvorum.ctl.DnsCache;
+import io.kvorum.cli.ctl.DnsCache;
 import io.kvorum.mvcc.rocks.NativeLibrary;
 import io.kvorum.server.config.CommandLine;
 import io.kvorum.server.config.MemberConfig;

@@ -1,13 +1,13 @@
 package io.kvorum.server;
 
-import io.kvorum.ctl.flag.Flag;
-import io.kvorum.ctl.flag.FlagSyntax;
-import io.kvorum.ctl.flag.Given;
-import io.kvorum.ctl.form.BackupStatus;
-import io.kvorum.ctl.form.Form;
-import io.kvorum.ctl.form.Forms;
-import io.kvorum.ctl.form.NoSuchForm;
-import io.kvorum.ctl.golang.BadText;
+import io.kvorum.cli.ctl.flag.Flag;
+import io.kvorum.cli.ctl.flag.FlagSyntax;
+import io.kvorum.cli.ctl.flag.Given;
+import io.kvorum.cli.ctl.form.BackupStatus;
+import io.kvorum.cli.ctl.form.Form;
+import io.kvorum.cli.ctl.form.Forms;
+import io.kvorum.cli.ctl.form.NoSuchForm;
+import io.kvorum.cli.ctl.golang.BadText;
 import io.kvorum.mvcc.rocks.NativeLibrary;
 import io.kvorum.raft.log.LogOptions;
 import io.kvorum.server.backup.BackupCheck;

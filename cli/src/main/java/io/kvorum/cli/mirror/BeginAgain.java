@@ -1,0 +1,10 @@
+package io.kvorum.cli.mirror;
+
+/// Ends a round of the [Mirror]. The next one compares all keys, and finds what has to be done.
+final class BeginAgain extends RuntimeException {
+  private static final long serialVersionUID = 1;
+
+  BeginAgain(String reason) {
+    super(reason, null, false, false);
+  }
+}
