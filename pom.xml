@@ -25,7 +25,7 @@
     <module>client-java</module>
     <module>cli</module>
     <module>kvserver</module>
-    <module>testkit</module>
+    <module>e2e</module>
     <module>mvcc</module>
     <module>benchmarks</module>
   </modules>
@@ -107,7 +107,7 @@
       </dependency>
       <dependency>
         <groupId>io.kvorum</groupId>
-        <artifactId>kvorum-testkit</artifactId>
+        <artifactId>kvorum-e2e</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -498,7 +498,7 @@
                     <ignored>io.jsonwebtoken:jjwt-gson</ignored>
                     <!-- Found by the exporter of traces. -->
                     <ignored>io.opentelemetry:opentelemetry-exporter-sender-grpc-managed-channel</ignored>
-                    <!-- Makes the certificates of benchmarks, through the testkit. -->
+                    <!-- Makes the certificates of benchmarks, through the e2e. -->
                     <ignored>io.netty:netty-pkitesting</ignored>
                   </ignoredUnusedDeclaredDependencies>
                 </configuration>

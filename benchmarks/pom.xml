@@ -37,7 +37,7 @@
     </dependency>
     <dependency>
       <groupId>io.kvorum</groupId>
-      <artifactId>kvorum-testkit</artifactId>
+      <artifactId>kvorum-e2e</artifactId>
     </dependency>
     <dependency>
       <groupId>io.kvorum</groupId>
@@ -67,7 +67,7 @@
       <groupId>io.netty</groupId>
       <artifactId>netty-handler</artifactId>
     </dependency>
-    <!-- For the authority in testkit, which does not bring it. -->
+    <!-- For the authority in e2e, which does not bring it. -->
     <dependency>
       <groupId>io.netty</groupId>
       <artifactId>netty-pkitesting</artifactId>

@@ -1,7 +1,7 @@
 package io.kvorum.benchmarks.cluster;
 
 import io.kvorum.benchmarks.load.ProcessCost;
-import io.kvorum.testkit.ServerProcess;
+import io.kvorum.e2e.ServerProcess;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Locale;

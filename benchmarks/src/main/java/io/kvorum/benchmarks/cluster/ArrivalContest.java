@@ -1,8 +1,8 @@
 package io.kvorum.benchmarks.cluster;
 
 import io.kvorum.benchmarks.Provenance;
-import io.kvorum.testkit.Directories;
-import io.kvorum.testkit.ServerKind;
+import io.kvorum.e2e.Directories;
+import io.kvorum.e2e.ServerKind;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

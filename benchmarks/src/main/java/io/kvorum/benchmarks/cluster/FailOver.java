@@ -1,8 +1,8 @@
 package io.kvorum.benchmarks.cluster;
 
-import io.kvorum.testkit.ServerKind;
-import io.kvorum.testkit.cluster.Cluster;
-import io.kvorum.testkit.cluster.ClusterMember;
+import io.kvorum.e2e.ServerKind;
+import io.kvorum.e2e.cluster.Cluster;
+import io.kvorum.e2e.cluster.ClusterMember;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Files;

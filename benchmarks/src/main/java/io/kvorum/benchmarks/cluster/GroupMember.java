@@ -1,7 +1,7 @@
 package io.kvorum.benchmarks.cluster;
 
-import io.kvorum.testkit.Ports;
-import io.kvorum.testkit.ServerProcess;
+import io.kvorum.e2e.Ports;
+import io.kvorum.e2e.ServerProcess;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -2,12 +2,12 @@ package io.kvorum.benchmarks.cluster;
 
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
+import io.kvorum.e2e.Directories;
+import io.kvorum.e2e.ServerKind;
 import io.kvorum.proto.etcd.ClusterGrpc;
 import io.kvorum.proto.etcd.ClusterGrpc.ClusterBlockingStub;
 import io.kvorum.proto.etcd.MemberAddRequest;
 import io.kvorum.proto.etcd.MemberRemoveRequest;
-import io.kvorum.testkit.Directories;
-import io.kvorum.testkit.ServerKind;
 import java.io.IOException;
 import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
@@ -21,8 +21,8 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Collectors;
 
 /// A group of members that run the same program. They reach each other directly, because the
-/// proxies of [io.kvorum.testkit.cluster.Cluster] would use a part of the machine. While the
-/// members are stopped, their data can be saved and restored. Used by one thread.
+/// proxies of [io.kvorum.e2e.cluster.Cluster] would use a part of the machine. While the members
+/// are stopped, their data can be saved and restored. Used by one thread.
 public final class MemberGroup implements AutoCloseable {
   private static final Duration CONNECTING = Duration.ofSeconds(30);
 

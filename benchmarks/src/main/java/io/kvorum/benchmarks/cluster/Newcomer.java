@@ -4,7 +4,7 @@ import io.kvorum.benchmarks.cluster.ArrivalContest.Contestant;
 import io.kvorum.benchmarks.load.BulkWriter;
 import io.kvorum.benchmarks.load.Keys;
 import io.kvorum.benchmarks.load.Values;
-import io.kvorum.testkit.ServerKind;
+import io.kvorum.e2e.ServerKind;
 import java.io.IOException;
 import java.util.List;
 

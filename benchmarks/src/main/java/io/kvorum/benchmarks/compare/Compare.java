@@ -6,10 +6,10 @@ import io.kvorum.benchmarks.Provenance;
 import io.kvorum.benchmarks.cluster.MemberGroup;
 import io.kvorum.benchmarks.load.BulkWriter;
 import io.kvorum.benchmarks.load.Keys;
-import io.kvorum.testkit.Authority;
-import io.kvorum.testkit.CertificateFiles;
-import io.kvorum.testkit.Directories;
-import io.kvorum.testkit.ServerKind;
+import io.kvorum.e2e.Authority;
+import io.kvorum.e2e.CertificateFiles;
+import io.kvorum.e2e.Directories;
+import io.kvorum.e2e.ServerKind;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -65,7 +65,7 @@ public final class Compare implements Callable<Integer> {
 
   @Option(
       names = "--etcd",
-      description = "directory of the etcd to compare with (what testkit/etcd/build has built)")
+      description = "directory of the etcd to compare with (what e2e/etcd/build has built)")
   private @Nullable Path etcd;
 
   @Option(

@@ -2,7 +2,7 @@ package io.kvorum.benchmarks.compare;
 
 import io.kvorum.benchmarks.Median;
 import io.kvorum.benchmarks.load.LoadResult.Second;
-import io.kvorum.testkit.ServerKind;
+import io.kvorum.e2e.ServerKind;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.LinkedHashMap;

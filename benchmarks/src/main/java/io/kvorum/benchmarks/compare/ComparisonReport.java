@@ -1,7 +1,7 @@
 package io.kvorum.benchmarks.compare;
 
 import io.kvorum.benchmarks.load.LoadResult.Second;
-import io.kvorum.testkit.ServerKind;
+import io.kvorum.e2e.ServerKind;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Files;

@@ -12,7 +12,7 @@ import io.kvorum.benchmarks.load.PutLoad;
 import io.kvorum.benchmarks.load.RangeLoad;
 import io.kvorum.benchmarks.load.RangeLoad.Shape;
 import io.kvorum.benchmarks.load.Values;
-import io.kvorum.testkit.CertificateFiles;
+import io.kvorum.e2e.CertificateFiles;
 import io.netty.handler.ssl.SslContext;
 import java.io.IOException;
 import java.time.Duration;

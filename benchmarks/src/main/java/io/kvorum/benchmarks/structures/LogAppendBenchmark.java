@@ -1,6 +1,7 @@
 package io.kvorum.benchmarks.structures;
 
 import com.google.protobuf.ByteString;
+import io.kvorum.e2e.Directories;
 import io.kvorum.raft.Ballot;
 import io.kvorum.raft.Entry;
 import io.kvorum.raft.EntryId;
@@ -14,7 +15,6 @@ import io.kvorum.raft.log.LogOptions;
 import io.kvorum.raft.log.SegmentedLog;
 import io.kvorum.raft.membership.Configuration;
 import io.kvorum.raft.membership.MemberId;
-import io.kvorum.testkit.Directories;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -1,11 +1,11 @@
 package io.kvorum.benchmarks.structures;
 
+import io.kvorum.e2e.Directories;
 import io.kvorum.mvcc.ApplyBatch;
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.mvcc.StoreOptions;
 import io.kvorum.proto.storage.Member;
 import io.kvorum.server.apply.ClusterState;
-import io.kvorum.testkit.Directories;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -2,7 +2,7 @@ package io.kvorum.benchmarks.load;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.testkit.ServerProcess;
+import io.kvorum.e2e.ServerProcess;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;

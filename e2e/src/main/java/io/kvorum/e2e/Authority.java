@@ -1,0 +1,112 @@
+package io.kvorum.e2e;
+
+import io.netty.pkitesting.CertificateBuilder;
+import io.netty.pkitesting.X509Bundle;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Date;
+import java.util.concurrent.Callable;
+import org.bouncycastle.asn1.x500.X500Name;
+import org.bouncycastle.asn1.x509.CRLReason;
+import org.bouncycastle.cert.X509v2CRLBuilder;
+import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
+
+/// A certificate authority for tests. It issues certificates for servers and clients, and
+/// revocation lists. [CertificateFiles] writes them to files.
+public final class Authority {
+  /// Certificates are valid for this time before and after now, because some tests change clocks.
+  private static final Duration VALIDITY = Duration.ofDays(30);
+
+  private static final String ADDRESS = "[0-9.]+|.*:.*";
+
+  private final X509Bundle own;
+
+  /// Creates an authority with a new key.
+  ///
+  /// @param name the common name in its own certificate. Authorities that are trusted at the same
+  ///   time need different names
+  public Authority(String name) {
+    own =
+        made(
+            () ->
+                about(name, Instant.now().plus(VALIDITY))
+                    .setIsCertificateAuthority(true)
+                    .setKeyUsage(
+                        true,
+                        CertificateBuilder.KeyUsage.keyCertSign,
+                        CertificateBuilder.KeyUsage.cRLSign)
+                    .buildSelfSigned());
+  }
+
+  /// Issues a certificate with a new key, which is valid now.
+  ///
+  /// @param hosts the DNS names and IP addresses for which it is valid
+  public X509Bundle issue(String commonName, String... hosts) {
+    return issue(commonName, Instant.now().plus(VALIDITY), hosts);
+  }
+
+  /// Issues a certificate that expired an hour ago.
+  public X509Bundle issueExpired(String commonName, String... hosts) {
+    return issue(commonName, Instant.now().minus(Duration.ofHours(1)), hosts);
+  }
+
+  /// Like [#issue], and writes the certificate and all that belongs to it to `directory`.
+  public CertificateFiles issueTo(Path directory, String commonName, String... hosts)
+      throws IOException {
+    return new CertificateFiles(
+        directory, CertificateFiles.Replacement.ONE_BY_ONE, issue(commonName, hosts), this);
+  }
+
+  private X509Bundle issue(String commonName, Instant expiry, String... hosts) {
+    CertificateBuilder certificate =
+        about(commonName, expiry).addExtendedKeyUsageServerAuth().addExtendedKeyUsageClientAuth();
+    for (String host : hosts) {
+      certificate =
+          host.matches(ADDRESS)
+              ? certificate.addSanIpAddress(host)
+              : certificate.addSanDnsName(host);
+    }
+    CertificateBuilder complete = certificate;
+    return made(() -> complete.buildIssuedBy(own));
+  }
+
+  private static CertificateBuilder about(String commonName, Instant expiry) {
+    return new CertificateBuilder()
+        .ecp256()
+        .subject("CN=" + commonName)
+        .notBefore(Instant.now().minus(VALIDITY))
+        .notAfter(expiry);
+  }
+
+  /// Returns a list in DER form that revokes these certificates.
+  public byte[] revoke(X509Bundle... revoked) {
+    Date now = Date.from(Instant.now());
+    X509v2CRLBuilder list =
+        new X509v2CRLBuilder(
+            X500Name.getInstance(own.getCertificate().getSubjectX500Principal().getEncoded()), now);
+    for (X509Bundle one : revoked) {
+      list.addCRLEntry(one.getCertificate().getSerialNumber(), now, CRLReason.unspecified);
+    }
+    return made(
+        () ->
+            list.build(
+                    new JcaContentSignerBuilder("SHA256withECDSA")
+                        .build(own.getKeyPair().getPrivate()))
+                .getEncoded());
+  }
+
+  /// The authority's own certificate in PEM form.
+  public String certificate() {
+    return own.getCertificatePEM();
+  }
+
+  private static <T> T made(Callable<T> work) {
+    try {
+      return work.call();
+    } catch (Exception e) {
+      throw new IllegalStateException("cannot make a certificate or a revocation list", e);
+    }
+  }
+}

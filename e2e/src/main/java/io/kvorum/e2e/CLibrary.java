@@ -1,0 +1,38 @@
+package io.kvorum.e2e;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+
+/// Compiles the C libraries of this module, which `LD_PRELOAD` loads into servers under test.
+public final class CLibrary {
+  private static final Path SOURCES =
+      Path.of(System.getProperty("kvorum.root", "."), "e2e/src/main/c").toAbsolutePath();
+
+  private CLibrary() {}
+
+  /// Compiles `NAME.c` to `NAME.so` in `directory`, and returns the path of the library.
+  ///
+  /// @param compiler a C compiler that accepts the options of gcc
+  public static Path compile(Path compiler, String name, Path directory) throws IOException {
+    Path source = SOURCES.resolve(name + ".c");
+    Path library = directory.resolve(name + ".so");
+    Process build =
+        new ProcessBuilder(
+                compiler.toString(),
+                "-shared",
+                "-fPIC",
+                "-O2",
+                "-o",
+                library.toString(),
+                source.toString(),
+                "-ldl")
+            .redirectErrorStream(true)
+            .start();
+    String output = new String(build.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+    if (build.onExit().join().exitValue() != 0) {
+      throw new IOException("cannot compile " + source + ":\n" + output);
+    }
+    return library;
+  }
+}

@@ -1,0 +1,158 @@
+package io.kvorum.e2e;
+
+import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
+
+/// Simulates a power failure after a process has been killed: any of the 512-byte sectors that were
+/// written but not synced may be lost. `syncjournal.c` keeps a journal of writes and syncs, which
+/// tells which sectors these are.
+///
+/// If a file has grown since it was last synced, any prefix of the new part may survive, as on a
+/// journalling file system that writes data before metadata. Each sector that was overwritten in
+/// the older part either survives or is lost. A lost sector reads as zeros, because the server
+/// fills its files with zeros in advance.
+public final class PowerFailure {
+  private static final int SECTOR = 512;
+
+  private final Path library;
+  private final Path journal;
+  private final Path root;
+
+  /// The sizes of the files when the process started. Everything in them counts as synced.
+  private Map<String, Long> sizesAtStart = Map.of();
+
+  private PowerFailure(Path library, Path journal, Path root) {
+    this.library = library;
+    this.journal = journal;
+    this.root = root;
+  }
+
+  /// Prepares the simulation for files below `root`. Compiles the library into `work` with the C
+  /// compiler `compiler`.
+  public static PowerFailure prepare(Path compiler, Path work, Path root) throws IOException {
+    return new PowerFailure(
+        CLibrary.compile(compiler, "syncjournal", work), work.resolve("sync.journal"), root);
+  }
+
+  /// The environment variables with which the process must be started. Starts a new journal, so
+  /// everything that earlier processes have written counts as synced.
+  public Map<String, String> environment() throws IOException {
+    Files.deleteIfExists(journal);
+    sizesAtStart = sizes();
+    return Map.of(
+        "LD_PRELOAD", library.toString(),
+        "SYNC_JOURNAL", journal.toString(),
+        "SYNC_ROOT", root.toRealPath().toString());
+  }
+
+  /// Removes unsynced data, and returns how much was lost.
+  public Loss strike(RandomGenerator random) throws IOException {
+    Map<String, Unsynced> files = unsynced();
+    long sectors = 0;
+    long growth = 0;
+    try (Stream<Path> paths = Files.walk(root)) {
+      for (Path path : paths.filter(Files::isRegularFile).sorted().toList()) {
+        Unsynced file = files.get(name(path));
+        if (file != null) {
+          Loss loss = strike(path, file, random);
+          sectors += loss.sectors();
+          growth += loss.growthBytes();
+        }
+      }
+    }
+    return new Loss(sectors, growth);
+  }
+
+  /// What a power failure has removed.
+  ///
+  /// @param sectors how many overwritten sectors were lost
+  /// @param growthBytes by how many bytes files became shorter
+  public record Loss(long sectors, long growthBytes) {}
+
+  private static Loss strike(Path path, Unsynced file, RandomGenerator random) throws IOException {
+    long sectors = 0;
+    long growth = 0;
+    boolean losesAll = random.nextBoolean();
+    try (RandomAccessFile content = new RandomAccessFile(path.toFile(), "rw")) {
+      long size = content.length();
+      if (size > file.syncedSize) {
+        long kept = losesAll ? file.syncedSize : random.nextLong(file.syncedSize, size + 1);
+        growth = size - kept;
+        content.setLength(kept);
+      }
+      for (Range range : file.ranges) {
+        long end = Math.min(range.end(), Math.min(file.syncedSize, content.length()));
+        for (long at = range.start(); at < end; at = (at / SECTOR + 1) * SECTOR) {
+          if (losesAll || random.nextBoolean()) {
+            content.seek(at);
+            content.write(new byte[(int) (Math.min((at / SECTOR + 1) * SECTOR, end) - at)]);
+            sectors++;
+          }
+        }
+      }
+    }
+    return new Loss(sectors, growth);
+  }
+
+  private static final class Unsynced {
+    private final List<Range> ranges = new ArrayList<>();
+    private long syncedSize;
+
+    Unsynced(long syncedSize) {
+      this.syncedSize = syncedSize;
+    }
+  }
+
+  private record Range(long start, long end) {}
+
+  private Map<String, Unsynced> unsynced() throws IOException {
+    Map<String, Unsynced> files = new TreeMap<>();
+    try (Stream<String> lines = Files.lines(journal)) {
+      lines.forEach(
+          line -> {
+            String[] words = line.split(" ", -1);
+            Unsynced file =
+                files.computeIfAbsent(
+                    words[1], name -> new Unsynced(sizesAtStart.getOrDefault(name, 0L)));
+            long number = Long.parseLong(words[2]);
+            switch (words[0]) {
+              case "W" -> file.ranges.add(new Range(number, number + Long.parseLong(words[3])));
+              case "S" -> {
+                file.ranges.clear();
+                file.syncedSize = number;
+              }
+              case "T" -> file.syncedSize = Math.min(file.syncedSize, number);
+              default -> throw new IllegalStateException(line);
+            }
+          });
+    }
+    return files;
+  }
+
+  private Map<String, Long> sizes() throws IOException {
+    Map<String, Long> sizes = new HashMap<>();
+    try (Stream<Path> paths = Files.walk(root)) {
+      for (Path path : paths.filter(Files::isRegularFile).toList()) {
+        sizes.put(name(path), Files.size(path));
+      }
+    }
+    return sizes;
+  }
+
+  private static String name(Path path) throws IOException {
+    long inode = ((Number) Files.getAttribute(path, "unix:ino")).longValue();
+    long birth = ((FileTime) Files.getAttribute(path, "creationTime")).to(TimeUnit.NANOSECONDS);
+    return inode + "-" + birth;
+  }
+}

@@ -1,0 +1,32 @@
+package io.kvorum.e2e;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+
+/// Chooses the random seed of a test run.
+public final class Seeds {
+  private static final long WITHOUT_COMMIT = 20_261;
+
+  private Seeds() {}
+
+  /// The value of `-Dkvorum.seed`, or else a number that follows from the commit, so that each
+  /// commit is tested with another seed and can be tested again with the same one.
+  public static long chosen() {
+    return Long.getLong("kvorum.seed", ofCommit());
+  }
+
+  private static long ofCommit() {
+    try {
+      Process git =
+          new ProcessBuilder("git", "rev-parse", "HEAD")
+              .directory(Path.of(System.getProperty("kvorum.root", ".")).toFile())
+              .redirectError(ProcessBuilder.Redirect.DISCARD)
+              .start();
+      String commit = new String(git.getInputStream().readAllBytes(), StandardCharsets.US_ASCII);
+      return commit.length() < 12 ? WITHOUT_COMMIT : Long.parseLong(commit.substring(0, 12), 16);
+    } catch (IOException e) {
+      return WITHOUT_COMMIT;
+    }
+  }
+}

@@ -1,0 +1,95 @@
+package io.kvorum.e2e;
+
+import java.io.File;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+
+/// The server that a process runs. Both accept etcd's flags.
+public enum ServerKind {
+  /// The packaged Kvorum of this checkout. Classes in the directory `-Dkvorum.server.patch` replace
+  /// its own. If `-Dkvorum.launcher` names a script, that script starts the server, as it does for
+  /// users.
+  KVORUM,
+  /// The etcd of [EtcdPrograms].
+  ETCD;
+
+  private static final String PATCH = System.getProperty("kvorum.server.patch", "");
+
+  /// The command that starts the server, without flags.
+  ///
+  /// @throws IOException if the server is not installed or not built
+  public List<String> command() throws IOException {
+    return switch (this) {
+      case KVORUM -> {
+        String launcher = System.getProperty("kvorum.launcher", "");
+        yield launcher.isEmpty() ? packagedKvorum() : List.of(launcher, "server");
+      }
+      case ETCD ->
+          List.of(
+              EtcdPrograms.find("etcd")
+                  .orElseThrow(() -> new IOException(EtcdPrograms.REMEDY))
+                  .toString());
+    };
+  }
+
+  /// The command line with which the packaged Kvorum restores a backup, without its arguments.
+  public static List<String> restore() throws IOException {
+    List<String> command = new ArrayList<>(KVORUM.command());
+    String server = command.removeLast();
+    command.add(server.equals("server") ? "snapshot" : "io.kvorum.server.SnapshotCommand");
+    command.add("restore");
+    return command;
+  }
+
+  /// The command that starts the packaged Kvorum with the classes in `patch` instead of its own.
+  public static List<String> patchedKvorum(Path patch) {
+    return server(
+        javaWithNativeCode(), patch + File.pathSeparator + libraries().resolve("kvorum.jar"));
+  }
+
+  private static List<String> packagedKvorum() throws IOException {
+    if (!PATCH.isEmpty()) {
+      return patchedKvorum(Path.of(PATCH));
+    }
+    String jar = libraries().resolve("kvorum.jar").toString();
+    List<String> command = javaWithNativeCode();
+    command.add("-XX:SharedArchiveFile=" + ClassArchive.of(List.copyOf(command), jar));
+    return server(command, jar);
+  }
+
+  private static Path libraries() {
+    return Path.of(System.getProperty("kvorum.root", "."), "kvserver", "target", "dist", "lib")
+        .toAbsolutePath();
+  }
+
+  private static List<String> javaWithNativeCode() {
+    List<String> command = java();
+    command.add("-Djava.library.path=" + libraries().resolve("native"));
+    return command;
+  }
+
+  private static List<String> server(List<String> java, String classPath) {
+    List<String> command = new ArrayList<>(java);
+    command.addAll(List.of("-cp", classPath, "io.kvorum.server.Main"));
+    return command;
+  }
+
+  private static List<String> java() {
+    return new ArrayList<>(
+        List.of(
+            Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+            "-XX:+UseSerialGC",
+            "-XX:TieredStopAtLevel=1",
+            "-Xms64m",
+            "-Xmx512m",
+            "-XX:NewSize=32m",
+            "-XX:NewRatio=4",
+            "-XX:SurvivorRatio=4",
+            "-XX:MaxDirectMemorySize=1t",
+            "-Xlog:disable",
+            "--enable-native-access=ALL-UNNAMED",
+            "--sun-misc-unsafe-memory-access=allow"));
+  }
+}

@@ -1,0 +1,71 @@
+package io.kvorum.e2e.cluster;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.stream.Stream;
+
+/// Finds the process at the other end of a connection on this machine. `/proc/net/tcp` gives the
+/// inode of the socket for its two ports, and the list of a process's open files shows whether it
+/// has that inode.
+final class SocketOwner {
+  private static final Path NETWORK = Path.of("/proc/self/net");
+  private static final List<String> TABLES = List.of("tcp", "tcp6");
+  private static final int COLUMN_LOCAL = 1;
+  private static final int COLUMN_REMOTE = 2;
+  private static final int COLUMN_INODE = 9;
+
+  private SocketOwner() {}
+
+  /// Returns the one of `processes` that has the socket from `localPort` to `remotePort` open.
+  /// Returns nothing if none of them has, for example because it has just closed it.
+  static OptionalLong of(int localPort, int remotePort, long... processes) throws IOException {
+    Optional<String> inode = inode(localPort, remotePort);
+    if (inode.isPresent()) {
+      Path socket = Path.of("socket:[" + inode.get() + "]");
+      for (long process : processes) {
+        if (holds(process, socket)) {
+          return OptionalLong.of(process);
+        }
+      }
+    }
+    return OptionalLong.empty();
+  }
+
+  private static Optional<String> inode(int localPort, int remotePort) throws IOException {
+    String local = ":%04X".formatted(localPort);
+    String remote = ":%04X".formatted(remotePort);
+    for (String table : TABLES) {
+      Path path = NETWORK.resolve(table);
+      if (Files.exists(path)) {
+        for (String line : Files.readAllLines(path)) {
+          String[] columns = line.trim().split("\\s+", -1);
+          if (columns[COLUMN_LOCAL].endsWith(local) && columns[COLUMN_REMOTE].endsWith(remote)) {
+            return Optional.of(columns[COLUMN_INODE]);
+          }
+        }
+      }
+    }
+    return Optional.empty();
+  }
+
+  private static boolean holds(long process, Path socket) {
+    try (Stream<Path> files = Files.list(Path.of("/proc", Long.toString(process), "fd"))) {
+      return files.anyMatch(file -> leadsTo(file, socket));
+    } catch (IOException | UncheckedIOException _) {
+      return false; // the process has ended
+    }
+  }
+
+  private static boolean leadsTo(Path file, Path socket) {
+    try {
+      return Files.readSymbolicLink(file).equals(socket);
+    } catch (IOException _) {
+      return false; // the file has just been closed
+    }
+  }
+}

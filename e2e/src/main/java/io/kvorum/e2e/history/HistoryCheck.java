@@ -1,0 +1,300 @@
+package io.kvorum.e2e.history;
+
+import io.kvorum.e2e.history.Outcome.Done;
+import io.kvorum.e2e.history.Request.CompareAndPut;
+import io.kvorum.e2e.history.Request.Delete;
+import io.kvorum.e2e.history.Request.PastRange;
+import io.kvorum.e2e.history.Request.Put;
+import io.kvorum.e2e.history.Request.PutAll;
+import io.kvorum.e2e.history.Request.Range;
+import io.kvorum.e2e.history.Request.Write;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.TreeMap;
+
+/// Checks whether a recorded history is linearizable.
+///
+/// No search for a possible order is needed, because the revisions give the order: each response
+/// names the revision at which it was given, and each revision is one change. So every answer is
+/// compared with the state at its revision, and the order of the revisions with the times of the
+/// operations. The check takes as long as sorting the operations.
+public final class HistoryCheck {
+  private final Committed committed;
+  private final List<String> violations = new ArrayList<>();
+
+  /// The operation that made each revision.
+  private final NavigableMap<Long, Operation> makers = new TreeMap<>();
+
+  private final Map<String, LeaseRecord> leaseOfKey = new HashMap<>();
+
+  private HistoryCheck(Committed committed, List<LeaseRecord> leases) {
+    this.committed = committed;
+    leases.forEach(lease -> lease.keys.forEach(key -> leaseOfKey.put(key, lease)));
+  }
+
+  /// Returns everything that a correct cluster could not have answered. The list is empty if
+  /// nothing is wrong.
+  public static List<String> violations(List<Operation> history, Committed committed) {
+    return violations(history, committed, List.of());
+  }
+
+  /// Like [#violations(List, Committed)], for a history in which leases have ended and so deleted
+  /// keys. [LeaseCheck] judges whether they were right to end.
+  public static List<String> violations(
+      List<Operation> history, Committed committed, List<LeaseRecord> leases) {
+    HistoryCheck check = new HistoryCheck(committed, leases);
+    check.requireNoGaps();
+    check.requireOneMakerEach(history);
+    check.requireClock(history);
+    check.requireAnswers(history);
+    return check.violations;
+  }
+
+  @SuppressWarnings("AnnotateFormatMethod") // the annotation would need another dependency
+  private void fail(String text, Object... details) {
+    violations.add(text.formatted(details));
+  }
+
+  private void requireNoGaps() {
+    long expected = committed.revisions().isEmpty() ? 0 : committed.revisions().firstKey();
+    for (var revision : committed.revisions().entrySet()) {
+      if (revision.getKey() != expected || revision.getValue().isEmpty()) {
+        fail("revision %d is missing or changes nothing", expected);
+      }
+      expected = revision.getKey() + 1;
+    }
+  }
+
+  /// An acknowledged write must be in exactly one revision, a refused write in none, and a write
+  /// with unknown outcome in at most one. There must be no other changes.
+  private void requireOneMakerEach(List<Operation> history) {
+    Map<String, List<Long>> revisionsOfValue = new HashMap<>();
+    committed
+        .revisions()
+        .forEach(
+            (revision, changes) ->
+                changes.forEach(
+                    change ->
+                        change
+                            .value()
+                            .ifPresent(
+                                value ->
+                                    revisionsOfValue
+                                        .computeIfAbsent(value, _ -> new ArrayList<>())
+                                        .add(revision))));
+    for (Operation operation : history) {
+      Optional<String> value = valueOf(operation.request());
+      if (value.isPresent()) {
+        List<Long> found = revisionsOfValue.getOrDefault(value.get(), List.of());
+        requireTimes(operation, found);
+      } else if (isAcknowledgedChange(operation)) {
+        made(operation, revisionOf(operation));
+      }
+    }
+    explainDeletions(history);
+  }
+
+  private void requireTimes(Operation operation, List<Long> found) {
+    switch (operation.outcome()) {
+      case Done(var revision, var succeeded, _) -> {
+        List<Long> expected = succeeded ? List.of(revision) : List.of();
+        if (!found.equals(expected)) {
+          fail("lost or repeated: %s is in revisions %s", operation, found);
+        }
+      }
+      case Outcome.Refused() -> {
+        if (!found.isEmpty()) {
+          fail("not refused: %s was refused, but is in revisions %s", operation, found);
+        }
+      }
+      case Outcome.Unknown() -> {
+        if (found.size() > 1) {
+          fail("lost or repeated: %s is in revisions %s", operation, found);
+        }
+      }
+    }
+    found.stream().limit(1).forEach(revision -> made(operation, revision));
+  }
+
+  private void made(Operation operation, long revision) {
+    Operation other = makers.put(revision, operation);
+    if (other != null && !other.equals(operation)) {
+      fail("revision %d belongs to two operations: %s and %s", revision, other, operation);
+    }
+    List<Change> expected = ((Write) operation.request()).changes();
+    if (!committed.at(revision).equals(expected)) {
+      fail(
+          "lost or different: %s is not what revision %d did: %s",
+          operation, revision, committed.at(revision));
+    }
+  }
+
+  /// Assigns deletions with unknown outcome to revisions. A deletion has no value that identifies
+  /// it, so it may have made any revision that deletes its key and belongs to no other operation.
+  /// The earliest operation gets the earliest revision: if any assignment agrees with the times,
+  /// this one does.
+  private void explainDeletions(List<Operation> history) {
+    Map<String, List<Operation>> open = new HashMap<>();
+    history.stream()
+        .filter(operation -> operation.outcome() instanceof Outcome.Unknown)
+        .sorted(Comparator.comparingLong(Operation::invokedNanos))
+        .forEach(
+            operation -> {
+              if (operation.request() instanceof Delete(var key)) {
+                open.computeIfAbsent(key, _ -> new ArrayList<>()).add(operation);
+              }
+            });
+    committed
+        .revisions()
+        .forEach(
+            (revision, changes) -> {
+              if (!makers.containsKey(revision) && !isEndOfLease(changes)) {
+                Change first = changes.getFirst();
+                List<Operation> candidates = open.getOrDefault(first.key(), List.of());
+                if (first.value().isEmpty() && !candidates.isEmpty()) {
+                  made(candidates.removeFirst(), revision);
+                } else {
+                  fail("nobody asked for revision %d: %s", revision, changes);
+                }
+              }
+            });
+  }
+
+  /// Whether the changes are deletions of keys that all belong to one lease.
+  private boolean isEndOfLease(List<Change> changes) {
+    LeaseRecord lease = leaseOfKey.get(changes.getFirst().key());
+    return lease != null
+        && changes.stream()
+            .allMatch(change -> change.value().isEmpty() && leaseOfKey.get(change.key()) == lease);
+  }
+
+  /// If one operation returned before another began, it must come first in the order of revisions.
+  private void requireClock(List<Operation> history) {
+    List<Operation> done =
+        history.stream().filter(operation -> operation.outcome() instanceof Done).toList();
+    requireNothingOfTheFuture(done);
+    List<Operation> byReturn =
+        done.stream()
+            .filter(HistoryCheck::isLinearizable)
+            .sorted(Comparator.comparingLong(Operation::returnedNanos))
+            .toList();
+    List<Operation> byInvocation =
+        byReturn.stream().sorted(Comparator.comparingLong(Operation::invokedNanos)).toList();
+    int returned = 0;
+    Optional<Operation> newest = Optional.empty();
+    for (Operation operation : byInvocation) {
+      while (byReturn.get(returned).returnedNanos() < operation.invokedNanos()) {
+        Operation before = byReturn.get(returned++);
+        if (newest.isEmpty() || revisionOf(before) > revisionOf(newest.get())) {
+          newest = Optional.of(before);
+        }
+      }
+      long floor = newest.map(HistoryCheck::revisionOf).orElse(0L);
+      long atLeast = isAcknowledgedChange(operation) ? floor + 1 : floor;
+      if (revisionOf(operation) < atLeast) {
+        fail(
+            "stale: %s does not come after %s, which had returned before it began",
+            operation, newest.orElseThrow());
+      }
+    }
+  }
+
+  private void requireNothingOfTheFuture(List<Operation> done) {
+    NavigableMap<Long, Long> latestInvocation = new TreeMap<>();
+    long latest = Long.MIN_VALUE;
+    for (var made : makers.entrySet()) {
+      latest = Math.max(latest, made.getValue().invokedNanos());
+      latestInvocation.put(made.getKey(), latest);
+    }
+    for (Operation operation : done) {
+      var seen = latestInvocation.floorEntry(revisionOf(operation));
+      if (seen != null && seen.getValue() > operation.returnedNanos()) {
+        fail("too new: %s shows a write that began after it had returned", operation);
+      }
+    }
+  }
+
+  /// Every answer must agree with the state at its revision. Every change must have been allowed by
+  /// the state before it, even if its client never got the answer.
+  private void requireAnswers(List<Operation> history) {
+    Committed.Replay replay = committed.new Replay();
+    history.stream()
+        .filter(operation -> operation.outcome() instanceof Done)
+        .sorted(Comparator.comparingLong(HistoryCheck::stateRevision))
+        .forEach(operation -> requireAnswer(operation, replay.to(stateRevision(operation))));
+    Committed.Replay before = committed.new Replay();
+    makers.forEach(
+        (revision, operation) -> {
+          if (operation.outcome() instanceof Outcome.Unknown) {
+            Done done = Done.write(revision);
+            requireAnswer(operation.with(done), before.to(revision - 1));
+          }
+        });
+  }
+
+  private void requireAnswer(Operation operation, NavigableMap<String, Pair> state) {
+    Done done = (Done) operation.outcome();
+    switch (operation.request()) {
+      case Put _, PutAll _ -> {}
+      case Delete(var key) -> {
+        if (state.containsKey(key) != done.succeeded()) {
+          fail("wrong decision: %s found %s", operation, Optional.ofNullable(state.get(key)));
+        }
+      }
+      case CompareAndPut(var key, var expected, _) -> {
+        Pair pair = state.get(key);
+        boolean holds = expected == (pair == null ? 0 : pair.modRevision());
+        if (holds != done.succeeded()) {
+          fail("wrong decision: %s compared with %s", operation, Optional.ofNullable(pair));
+        }
+      }
+      case Range(var from, var to, _) ->
+          requireState(operation, state.subMap(from, true, to, false));
+      case PastRange(var from, var to, _) ->
+          requireState(operation, state.subMap(from, true, to, false));
+    }
+  }
+
+  private void requireState(Operation operation, NavigableMap<String, Pair> state) {
+    List<Pair> expected = List.copyOf(state.values());
+    if (!expected.equals(((Done) operation.outcome()).pairs())) {
+      fail("wrong state: %s should show %s", operation, expected);
+    }
+  }
+
+  /// The revision whose state determines the answer. For a change, this is the revision before it.
+  private static long stateRevision(Operation operation) {
+    if (operation.request() instanceof PastRange(_, _, var revision)) {
+      return revision;
+    }
+    return isAcknowledgedChange(operation) ? revisionOf(operation) - 1 : revisionOf(operation);
+  }
+
+  private static long revisionOf(Operation operation) {
+    return operation.outcome() instanceof Done done ? done.revision() : 0;
+  }
+
+  private static boolean isAcknowledgedChange(Operation operation) {
+    return operation.request() instanceof Write
+        && operation.outcome() instanceof Done(_, var succeeded, _)
+        && succeeded;
+  }
+
+  private static boolean isLinearizable(Operation operation) {
+    return !(operation.request() instanceof Range(_, _, var isSerializable) && isSerializable);
+  }
+
+  private static Optional<String> valueOf(Request request) {
+    return switch (request) {
+      case Put(_, var value) -> Optional.of(value);
+      case CompareAndPut(_, _, var value) -> Optional.of(value);
+      case PutAll(var changes) -> changes.getFirst().value();
+      case Delete _, Range _, PastRange _ -> Optional.empty();
+    };
+  }
+}

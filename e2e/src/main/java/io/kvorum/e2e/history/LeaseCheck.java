@@ -1,0 +1,75 @@
+package io.kvorum.e2e.history;
+
+import io.kvorum.e2e.history.LeaseRecord.Renewal;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+
+/// Checks that a lease lived as long as the cluster had promised, and not much longer (spec/raft.md
+/// §6.2).
+public final class LeaseCheck {
+  private LeaseCheck() {}
+
+  /// Returns everything that a correct cluster could not have done. The list is empty if nothing is
+  /// wrong.
+  ///
+  /// @param graceNanos by how much a lease may outlive its TTL: the sum of the time to elect a
+  ///   leader, the interval at which remaining TTLs are written to the log, and the interval at
+  ///   which deadlines are checked
+  public static List<String> violations(LeaseRecord lease, Committed committed, long graceNanos) {
+    List<String> violations = new ArrayList<>();
+    String name = "lease %x".formatted(lease.id);
+    long promisedNanos = Long.MIN_VALUE;
+    long latestEndNanos = Long.MIN_VALUE;
+    for (Renewal renewal : lease.renewals) {
+      promisedNanos = Math.max(promisedNanos, renewal.invokedNanos() + lease.ttlNanos);
+      latestEndNanos =
+          Math.max(latestEndNanos, renewal.returnedNanos() + lease.ttlNanos + graceNanos);
+      if (lease.goneNanos.isPresent() && renewal.invokedNanos() > lease.goneNanos.getAsLong()) {
+        violations.add(name + " was renewed after its end");
+      }
+    }
+    if (!lease.isRevoked
+        && lease.goneNanos.isPresent()
+        && lease.goneNanos.getAsLong() < promisedNanos) {
+      violations.add(
+          "%s ended %d ns too early".formatted(name, promisedNanos - lease.goneNanos.getAsLong()));
+    }
+    if (lease.aliveNanos.isPresent() && lease.aliveNanos.getAsLong() > latestEndNanos) {
+      violations.add(
+          "%s lived %d ns too long".formatted(name, lease.aliveNanos.getAsLong() - latestEndNanos));
+    }
+    violations.addAll(partialEnds(lease, committed));
+    return violations;
+  }
+
+  /// Checks only that the keys of a lease were deleted completely and in one revision, and ignores
+  /// the time.
+  public static List<String> partialEnds(LeaseRecord lease, Committed committed) {
+    Set<Long> revisions = new TreeSet<>();
+    Set<String> written = new TreeSet<>();
+    Set<String> deleted = new TreeSet<>();
+    committed
+        .revisions()
+        .forEach(
+            (revision, changes) -> {
+              for (Change change : changes) {
+                if (lease.keys.contains(change.key())) {
+                  if (change.value().isPresent()) {
+                    written.add(change.key());
+                  } else {
+                    revisions.add(revision);
+                    deleted.add(change.key());
+                  }
+                }
+              }
+            });
+    boolean isAllOrNothing = deleted.isEmpty() || deleted.equals(written);
+    return revisions.size() <= 1 && isAllOrNothing
+        ? List.of()
+        : List.of(
+            "lease %x, which had %s, lost %s in revisions %s"
+                .formatted(lease.id, written, deleted, revisions));
+  }
+}

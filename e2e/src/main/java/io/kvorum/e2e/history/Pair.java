@@ -1,0 +1,4 @@
+package io.kvorum.e2e.history;
+
+/// A key with its value and revisions, as a response shows it.
+public record Pair(String key, String value, long createRevision, long modRevision, long version) {}

@@ -1,0 +1,96 @@
+package io.kvorum.e2e.history;
+
+import io.kvorum.e2e.history.WatchRecord.Event;
+import io.kvorum.e2e.history.WatchRecord.Response;
+import java.util.ArrayList;
+import java.util.List;
+
+/// Checks the events that a watcher received. They must be exactly the changes of its keys, each
+/// one once, in order, and all changes of a revision in one response. After a progress notice, no
+/// event of its revision or an earlier one may follow.
+public final class WatchCheck {
+  private final WatchRecord record;
+  private final List<String> violations = new ArrayList<>();
+
+  private WatchCheck(WatchRecord record) {
+    this.record = record;
+  }
+
+  /// Returns everything that breaks these rules. The list is empty if nothing is wrong.
+  ///
+  /// @param sentRevision the watcher has had enough time to receive all events up to this revision
+  public static List<String> violations(
+      WatchRecord record, Committed committed, long sentRevision) {
+    WatchCheck check = new WatchCheck(record);
+    List<Event> received = check.requireOrder();
+    check.requireHistory(received, committed, sentRevision);
+    return check.violations;
+  }
+
+  @SuppressWarnings("AnnotateFormatMethod") // the annotation would need another dependency
+  private void fail(String text, Object... details) {
+    violations.add(text.formatted(details));
+  }
+
+  /// Checks the rules that need no history: order, whole revisions, and progress notices. Returns
+  /// all events.
+  private List<Event> requireOrder() {
+    List<Event> received = new ArrayList<>();
+    long sentTo = record.startRevision - 1;
+    for (Response response : record.responses) {
+      switch (response) {
+        case Response.Progress(var revision) -> sentTo = Math.max(sentTo, revision);
+        case Response.Events(var events) -> {
+          long floor = sentTo;
+          for (Event event : events) {
+            if (event.revision() <= floor) {
+              fail("%s came, but everything up to revision %d had been sent", event, floor);
+            }
+            if (event.revision() < sentTo) {
+              fail("%s came after revision %d", event, sentTo);
+            }
+            sentTo = Math.max(sentTo, event.revision());
+          }
+          received.addAll(events);
+        }
+      }
+    }
+    return received;
+  }
+
+  /// Checks that the events are exactly the changes of the watched keys, in order.
+  private void requireHistory(List<Event> received, Committed committed, long sentRevision) {
+    int next = 0;
+    long progress = newestProgress();
+    for (var revision : committed.revisions().tailMap(record.startRevision, true).entrySet()) {
+      for (Change change : revision.getValue()) {
+        if (change.key().compareTo(record.from) < 0 || change.key().compareTo(record.to) >= 0) {
+          continue;
+        }
+        Event expected = new Event(revision.getKey(), change);
+        if (next < received.size() && received.get(next).equals(expected)) {
+          next++;
+        } else if (next < received.size()
+            || revision.getKey() <= Math.max(progress, sentRevision)) {
+          String found = next < received.size() ? received.get(next).toString() : "nothing";
+          fail("%s is missing, %s came in its place", expected, found);
+          return;
+        }
+      }
+    }
+    if (next < received.size()) {
+      fail("%s never happened", received.get(next));
+    }
+  }
+
+  /// The highest revision that a progress notice has named.
+  private long newestProgress() {
+    long highest = 0;
+    for (Response response : record.responses) {
+      if (response instanceof Response.Progress(var revision)) {
+        highest = Math.max(highest, revision);
+      }
+    }
+    return highest;
+  }
+}

@@ -1,0 +1,108 @@
+package io.kvorum.e2e;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.FileVisitResult;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.SimpleFileVisitor;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/// Comments, tests and documents cite rules and sections of `docs/spec` that exist, by their whole
+/// names.
+class CitationsTest {
+  private static final Path ROOT = Path.of(System.getProperty("kvorum.root", "."));
+  private static final Pattern SOURCE = Pattern.compile(".+\\.(java|md|scenario|patch)");
+  private static final Pattern LINE_END = Pattern.compile("\\R[+ ]? *(///?|#)? *");
+
+  private static final Pattern RULE = Pattern.compile("\\b(raft|mvcc)-[A-Z]+[0-9]+");
+  private static final Pattern NEW_RULE = Pattern.compile("\\*\\*(" + RULE + ")\\*\\*");
+  private static final Pattern NEW_SECTION = Pattern.compile("(?m)^##+ ([0-9]+(\\.[0-9]+)?)");
+
+  /// `spec/PAGE.md §1, §2.3`, or from one page to another `[PAGE.md](PAGE.md) §1`.
+  private static final Pattern SECTIONS =
+      Pattern.compile("(?:spec/|]\\()([a-z0-9.-]+\\.md)\\)?((,|–| and| to)? ?§[0-9.]*[0-9])+");
+
+  private static final Pattern SECTION = Pattern.compile("§([0-9.]*[0-9])");
+
+  /// A page without its folder, or a comment with a rule in brackets that does not say whose it is.
+  private static final Pattern SHORTENED =
+      Pattern.compile(
+          "(?<!/)\\b(api|operations|raft|mvcc)\\.md (§|[A-Z]+[0-9]).*"
+              + "|// .*\\([A-Z]{1,2}[0-9]{1,2}[,)].*");
+
+  private final List<String> rules = new ArrayList<>();
+  private final List<String> sections = new ArrayList<>();
+
+  @BeforeEach
+  void readSpecifications() throws IOException {
+    try (Stream<Path> pages = Files.list(ROOT.resolve("docs/spec"))) {
+      for (Path page : pages.toList()) {
+        String text = Files.readString(page);
+        NEW_RULE.matcher(text).results().forEach(rule -> rules.add(rule.group(1)));
+        NEW_SECTION
+            .matcher(text)
+            .results()
+            .forEach(section -> sections.add(page.getFileName() + " §" + section.group(1)));
+      }
+    }
+  }
+
+  @Test
+  void rulesAndSections_haveNamesOfTheirOwn() {
+    assertThat(rules).hasSizeGreaterThan(100).doesNotHaveDuplicates();
+    assertThat(sections).hasSizeGreaterThan(80).doesNotHaveDuplicates();
+  }
+
+  @Test
+  void everyRuleAndSection_thatIsCitedAnywhere_exists() throws IOException {
+    List<String> wrong = new ArrayList<>();
+    Files.walkFileTree(
+        ROOT,
+        new SimpleFileVisitor<>() {
+          @Override
+          public FileVisitResult preVisitDirectory(Path folder, BasicFileAttributes attributes) {
+            return folder.endsWith("target") || folder.endsWith(".git")
+                ? FileVisitResult.SKIP_SUBTREE
+                : FileVisitResult.CONTINUE;
+          }
+
+          @Override
+          public FileVisitResult visitFile(Path file, BasicFileAttributes attributes)
+              throws IOException {
+            if (SOURCE.matcher(file.getFileName().toString()).matches()) {
+              for (String citation : unknown(Files.readString(file))) {
+                wrong.add(ROOT.relativize(file) + ": " + citation);
+              }
+            }
+            return FileVisitResult.CONTINUE;
+          }
+        });
+
+    assertThat(wrong).isEmpty();
+  }
+
+  private List<String> unknown(String text) {
+    List<String> cited = new ArrayList<>();
+    RULE.matcher(text).results().forEach(rule -> cited.add(rule.group()));
+    Matcher group = SECTIONS.matcher(LINE_END.matcher(text).replaceAll(" "));
+    while (group.find()) {
+      SECTION
+          .matcher(group.group())
+          .results()
+          .forEach(section -> cited.add(group.group(1) + " §" + section.group(1)));
+    }
+    cited.removeAll(rules);
+    cited.removeAll(sections);
+    SHORTENED.matcher(text).results().forEach(shortened -> cited.add(shortened.group()));
+    return cited;
+  }
+}

@@ -1,0 +1,33 @@
+package io.kvorum.e2e;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.regex.Pattern;
+
+/// Checks that the log lines of a member are written for operators, who do not know Java.
+public final class OperatorWords {
+  private static final Pattern STACK_TRACE = Pattern.compile(",\"stacktrace\":\".*");
+
+  /// Finds what only Java developers understand: records, class names, object identities,
+  /// constants, and addresses as Java prints them.
+  private static final Pattern JAVA =
+      Pattern.compile(
+          "[A-Z]\\w*\\[|Exception|(?:[a-z]\\w*\\.){2,}[A-Z]|<unresolved>|[\\s\"]/[0-9.]+:\\d"
+              + "|\\bOptional\\b|\\w@[0-9a-f]{5,}|\\b(?!ETCD_)[A-Z]{2,}_[A-Z]{2,}");
+
+  private OperatorWords() {}
+
+  /// Fails with the lines of a member's output that contain such text.
+  public static void assertIn(Path output) throws IOException {
+    assertThat(
+            Files.readAllLines(output).stream()
+                .filter(line -> line.startsWith("{"))
+                .map(line -> STACK_TRACE.matcher(line).replaceFirst(""))
+                .filter(line -> JAVA.matcher(line).find()))
+        .as("log lines that only a Java developer understands")
+        .isEmpty();
+  }
+}

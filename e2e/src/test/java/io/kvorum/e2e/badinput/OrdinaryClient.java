@@ -1,0 +1,120 @@
+package io.kvorum.e2e.badinput;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.grpc.StatusRuntimeException;
+import io.kvorum.e2e.ServerProcess;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+
+/// A well-behaved client that works while other clients misbehave. It writes one key after the
+/// other, reads it back, and measures the time of each pair of calls.
+///
+/// Its thread writes the fields. They are read only after the thread has ended.
+final class OrdinaryClient implements AutoCloseable {
+  private static final int VALUE_BYTES = 1_000;
+
+  private final TestClient client;
+  private final String prefix;
+  private final CountDownLatch enough;
+  private final Duration pause;
+  private final CompletableFuture<Void> end = new CompletableFuture<>();
+  private final List<Duration> times = new ArrayList<>();
+  private volatile boolean stopping;
+
+  private OrdinaryClient(TestClient client, String prefix, int least, Duration pause) {
+    this.client = client;
+    this.prefix = prefix;
+    this.enough = new CountDownLatch(least);
+    this.pause = pause;
+  }
+
+  /// Starts a client that writes keys below `prefix`. [#finish] waits until it has written `least`
+  /// keys.
+  static OrdinaryClient start(ServerProcess server, String prefix, int least) {
+    return start(TestClient.of(server), prefix, least);
+  }
+
+  /// Like [#start(ServerProcess, String, int)], with the connection `client`, which is closed at
+  /// the end.
+  static OrdinaryClient start(TestClient client, String prefix, int least) {
+    return start(client, prefix, least, Duration.ZERO);
+  }
+
+  /// Like [#start(TestClient, String, int)], with a pause after each key. So a long test does not
+  /// write too many keys.
+  static OrdinaryClient start(TestClient client, String prefix, int least, Duration pause) {
+    OrdinaryClient ordinary = new OrdinaryClient(client, prefix, least, pause);
+    Thread.ofPlatform().name("ordinary-client").daemon(true).start(ordinary::run);
+    return ordinary;
+  }
+
+  private void run() {
+    try {
+      while (!stopping) {
+        String key = key(times.size());
+        String value = value(times.size());
+        long start = System.nanoTime();
+        long _ = untilRightsAreCurrent(() -> client.put(key, value));
+        String found = client.get(key).getKvs(0).getValue().toStringUtf8();
+        times.add(Duration.ofNanos(System.nanoTime() - start));
+        assertThat(found).isEqualTo(value);
+        enough.countDown();
+        Thread.sleep(pause);
+      }
+      end.complete(null);
+    } catch (RuntimeException | AssertionError | InterruptedException e) {
+      end.completeExceptionally(e);
+      while (enough.getCount() > 0) {
+        enough.countDown();
+      }
+    }
+  }
+
+  /// Repeats a write for which users and roles had changed before it was applied. It did nothing.
+  private static <T> T untilRightsAreCurrent(Supplier<T> write) {
+    while (true) {
+      try {
+        return write.get();
+      } catch (StatusRuntimeException refusal) {
+        if (!String.valueOf(refusal.getMessage()).contains("revision of auth store is old")) {
+          throw refusal;
+        }
+      }
+    }
+  }
+
+  private String key(int number) {
+    return prefix + number;
+  }
+
+  private static String value(int number) {
+    return number + "-".repeat(VALUE_BYTES);
+  }
+
+  /// Ends the client. Checks that every call was answered, that none took longer than `slowest`,
+  /// and that all written keys are there.
+  void finish(Duration slowest) throws Exception {
+    assertThat(enough.await(30, TimeUnit.SECONDS)).as("progress of an ordinary client").isTrue();
+    stopping = true;
+    end.get(30, TimeUnit.SECONDS);
+    assertThat(times.stream().max(Duration::compareTo).orElseThrow())
+        .as("slowest of %d put and get pairs", times.size())
+        .isLessThan(slowest);
+    for (int number = 0; number < times.size(); number++) {
+      assertThat(client.get(key(number)).getKvs(0).getValue().toStringUtf8())
+          .isEqualTo(value(number));
+    }
+  }
+
+  @Override
+  public void close() {
+    stopping = true;
+    client.close();
+  }
+}

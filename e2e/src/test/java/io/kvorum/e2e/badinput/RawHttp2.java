@@ -1,0 +1,254 @@
+package io.kvorum.e2e.badinput;
+
+import com.google.protobuf.ByteString;
+import java.io.ByteArrayOutputStream;
+import java.io.DataInputStream;
+import java.io.EOFException;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.net.SocketException;
+import java.net.SocketTimeoutException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.List;
+
+/// An HTTP/2 connection on which a test can send any bytes, also invalid ones.
+///
+/// Each frame is written by itself. Closing resets the connection.
+public final class RawHttp2 implements AutoCloseable {
+  static final byte[] PREFACE =
+      "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".getBytes(StandardCharsets.US_ASCII);
+  static final int HUGE_WINDOW = Integer.MAX_VALUE;
+
+  private static final int CONNECT_MILLIS = 5_000;
+  private static final int INITIAL_WINDOW = 65_535;
+  private static final int HEADER_BYTES = 9;
+  private static final int INITIAL_WINDOW_SIZE = 4;
+  private static final int MAX_FRAME_BYTES = 16_384;
+  private static final int SMALLEST_LONG_LENGTH = 127;
+  private static final int FIRST_STATIC_STATUS = 8;
+  private static final List<String> STATIC_STATUSES =
+      List.of("200", "204", "206", "304", "400", "404", "500");
+
+  private final Socket socket;
+  private final OutputStream out;
+  private final DataInputStream in;
+
+  private RawHttp2(Socket socket) throws IOException {
+    this.socket = socket;
+    this.out = socket.getOutputStream();
+    this.in = new DataInputStream(socket.getInputStream());
+  }
+
+  /// The frame types of RFC 9113 §6.
+  public enum FrameType {
+    DATA(0),
+    HEADERS(1),
+    RST_STREAM(3),
+    SETTINGS(4),
+    PUSH_PROMISE(5),
+    PING(6),
+    GOAWAY(7),
+    WINDOW_UPDATE(8),
+    CONTINUATION(9),
+    UNKNOWN(0x42);
+
+    private final int code;
+
+    FrameType(int code) {
+      this.code = code;
+    }
+
+    public static FrameType of(int code) {
+      for (FrameType type : values()) {
+        if (type.code == code) {
+          return type;
+        }
+      }
+      return UNKNOWN;
+    }
+  }
+
+  public static final int END_STREAM = 1;
+  public static final int END_HEADERS = 4;
+
+  /// A header field of a request.
+  public record Header(String name, String value) {}
+
+  /// A frame that the server has sent.
+  record Frame(FrameType type, int flags, int stream, ByteString payload) {}
+
+  /// The bytes with which a client begins a connection, before its SETTINGS frame.
+  public static byte[] preface() {
+    return PREFACE.clone();
+  }
+
+  /// Connects, and sends nothing.
+  static RawHttp2 silent(int port) throws IOException {
+    Socket socket = new Socket();
+    socket.setTcpNoDelay(true);
+    socket.setSoLinger(true, 0);
+    socket.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), CONNECT_MILLIS);
+    return new RawHttp2(socket);
+  }
+
+  /// Connects and sends the connection preface. Grants the server a window of `window` bytes on the
+  /// connection and on each stream.
+  static RawHttp2 greeting(int port, int window) throws IOException {
+    RawHttp2 connection = silent(port);
+    connection.write(PREFACE);
+    connection.write(
+        frame(
+            FrameType.SETTINGS,
+            0,
+            0,
+            ByteBuffer.allocate(6).putShort((short) INITIAL_WINDOW_SIZE).putInt(window).array()));
+    connection.write(
+        frame(
+            FrameType.WINDOW_UPDATE,
+            0,
+            0,
+            ByteBuffer.allocate(4).putInt(Math.max(1, window - INITIAL_WINDOW)).array()));
+    return connection;
+  }
+
+  void write(byte[] bytes) throws IOException {
+    out.write(bytes);
+    out.flush();
+  }
+
+  /// Opens a gRPC call and sends one message. If `ends` is true, no other message follows.
+  void call(int stream, String method, byte[] message, boolean ends) throws IOException {
+    write(frame(FrameType.HEADERS, END_HEADERS, stream, grpcHeaders(method)));
+    ByteBuffer body =
+        ByteBuffer.allocate(5 + message.length).put((byte) 0).putInt(message.length).put(message);
+    write(frame(FrameType.DATA, ends ? END_STREAM : 0, stream, body.array()));
+  }
+
+  public static byte[] grpcHeaders(String method) {
+    return headers(
+        List.of(
+            new Header(":method", "POST"),
+            new Header(":scheme", "http"),
+            new Header(":path", "/" + method),
+            new Header(":authority", "localhost"),
+            new Header("te", "trailers"),
+            new Header("content-type", "application/grpc")));
+  }
+
+  /// Encodes headers with the simplest form of HPACK: literals without indexing and compression
+  /// (RFC 7541 §6.2.2).
+  public static byte[] headers(List<Header> fields) {
+    ByteArrayOutputStream block = new ByteArrayOutputStream();
+    for (Header field : fields) {
+      block.write(0);
+      for (String text : List.of(field.name(), field.value())) {
+        if (text.length() >= SMALLEST_LONG_LENGTH) {
+          throw new IllegalArgumentException("too long for this encoder: " + text);
+        }
+        block.write(text.length());
+        block.writeBytes(text.getBytes(StandardCharsets.US_ASCII));
+      }
+    }
+    return block.toByteArray();
+  }
+
+  public static byte[] frame(FrameType type, int flags, int stream, byte[] payload) {
+    return frame(type, flags, stream, payload.length, payload);
+  }
+
+  /// Builds a frame whose header announces `length` bytes, whatever the length of its payload.
+  static byte[] frame(FrameType type, int flags, int stream, int length, byte[] payload) {
+    return ByteBuffer.allocate(HEADER_BYTES + payload.length)
+        .put((byte) (length >>> 16))
+        .putShort((short) length)
+        .put((byte) type.code)
+        .put((byte) flags)
+        .putInt(stream)
+        .put(payload)
+        .array();
+  }
+
+  /// Returns the next frame that belongs to `stream`.
+  Frame next(int stream, Duration limit) throws IOException {
+    socket.setSoTimeout(Math.toIntExact(limit.toMillis()));
+    while (true) {
+      int lengthAndType = in.readInt();
+      int flags = in.readUnsignedByte();
+      int about = in.readInt();
+      byte[] payload = new byte[lengthAndType >>> 8];
+      in.readFully(payload);
+      if (payload.length > MAX_FRAME_BYTES) {
+        throw new IOException("a frame of " + payload.length + " bytes");
+      }
+      if (about == stream) {
+        return new Frame(
+            FrameType.of(lengthAndType & 0xff), flags, about, ByteString.copyFrom(payload));
+      }
+    }
+  }
+
+  /// Reads until the server closes the connection or resets `stream`.
+  ///
+  /// @return `closed`, `reset`, `answered` if the stream ended normally, or `open` if nothing of
+  ///   this happened within `limit`
+  String outcome(int stream, Duration limit) throws IOException {
+    try {
+      while (true) {
+        Frame frame = next(stream, limit);
+        if (frame.type() == FrameType.RST_STREAM) {
+          return "reset";
+        }
+        boolean ends = (frame.flags() & END_STREAM) != 0;
+        if (ends && (frame.type() == FrameType.DATA || frame.type() == FrameType.HEADERS)) {
+          return "answered";
+        }
+      }
+    } catch (SocketTimeoutException e) {
+      return "open";
+    } catch (EOFException | SocketException e) {
+      return "closed";
+    }
+  }
+
+  /// Writes `bytes` and returns [#outcome]. The server may close the connection before it has read
+  /// all of them.
+  String send(byte[] bytes, int stream, Duration limit) throws IOException {
+    try {
+      write(bytes);
+    } catch (SocketException e) {
+      return "closed";
+    }
+    return outcome(stream, limit);
+  }
+
+  /// The HTTP status of the answer on `stream`. It must be one of those in the static table of
+  /// HPACK (RFC 7541, appendix A).
+  String status(int stream, Duration limit) throws IOException {
+    Frame head = next(stream, limit);
+    while (head.type() != FrameType.HEADERS) {
+      head = next(stream, limit);
+    }
+    int index = head.payload().byteAt(0) & 0x7f;
+    return STATIC_STATUSES.get(index - FIRST_STATIC_STATUS);
+  }
+
+  /// Everything that the server sends until it closes the connection, as text.
+  String text(Duration limit) throws IOException {
+    socket.setSoTimeout(Math.toIntExact(limit.toMillis()));
+    ByteArrayOutputStream text = new ByteArrayOutputStream();
+    for (int next = in.read(); next >= 0; next = in.read()) {
+      text.write(next);
+    }
+    return text.toString(StandardCharsets.US_ASCII);
+  }
+
+  @Override
+  public void close() throws IOException {
+    socket.close();
+  }
+}

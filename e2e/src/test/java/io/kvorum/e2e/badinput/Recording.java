@@ -1,0 +1,292 @@
+package io.kvorum.e2e.badinput;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.MessageLite;
+import io.kvorum.e2e.badinput.RawHttp2.FrameType;
+import io.kvorum.proto.etcd.PutRequest;
+import io.kvorum.proto.etcd.RangeRequest;
+import io.kvorum.proto.etcd.WatchCreateRequest;
+import io.kvorum.proto.etcd.WatchRequest;
+import io.kvorum.proto.peer.AppendRequest;
+import io.kvorum.proto.peer.Configuration;
+import io.kvorum.proto.peer.Entry;
+import io.kvorum.proto.peer.EntryId;
+import io.kvorum.proto.peer.Envelope;
+import io.kvorum.proto.peer.Handshake;
+import io.kvorum.proto.peer.HashQuestion;
+import io.kvorum.proto.peer.KeepAliveQuestion;
+import io.kvorum.proto.peer.Note;
+import io.kvorum.proto.peer.Part;
+import io.kvorum.proto.peer.Ping;
+import io.kvorum.proto.peer.Question;
+import io.kvorum.proto.peer.SnapshotBegin;
+import io.kvorum.proto.peer.SnapshotFrame;
+import io.kvorum.proto.peer.SnapshotOffer;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.nio.ByteBuffer;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.stream.Stream;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLSocket;
+
+/// What a well-behaved program sends on a new connection.
+///
+/// @param opening the first part, if the program waits for an answer before it sends the rest
+record Recording(ByteString opening, ByteString rest) {
+  private static final String HOST = " HTTP/1.1\r\nhost: localhost\r\n";
+  private static final String WEB_SOCKET =
+      "connection: Upgrade\r\nupgrade: websocket\r\nsec-websocket-version: 13"
+          + "\r\nsec-websocket-key: dGhlIHNhbXBsZSBub25jZQ==\r\n";
+  private static final long STRANGER = 0xbad;
+  private static final ByteString KEY = ByteString.copyFromUtf8("fuzzed");
+
+  /// How a client begins an HTTP/2 connection.
+  private static final ByteString HTTP_2 =
+      joined(
+          RawHttp2.PREFACE,
+          RawHttp2.frame(FrameType.SETTINGS, 0, 0, HexFormat.of().parseHex("00040000ffff")),
+          RawHttp2.frame(FrameType.WINDOW_UPDATE, 0, 0, new byte[] {0, 0, 1, 0}),
+          RawHttp2.frame(FrameType.PING, 0, 0, new byte[8]));
+
+  private static Recording of(ByteString whole) {
+    return new Recording(ByteString.EMPTY, whole);
+  }
+
+  private static ByteString joined(byte[]... parts) {
+    return ByteString.copyFrom(Stream.of(parts).map(ByteString::copyFrom).toList());
+  }
+
+  /// HTTP/1, HTTP/2 and gRPC.
+  static List<Recording> ofClients() {
+    return List.of(
+        http1("GET /health" + HOST + "accept: */*\r\n\r\n"),
+        http1("POST /version" + HOST + "content-length: 5\r\n\r\nhello"),
+        http1(
+            "POST /version"
+                + HOST
+                + "transfer-encoding: chunked\r\n\r\n5\r\nhello\r\n0\r\n\r\n"
+                + "GET /version"
+                + HOST
+                + "\r\n"),
+        http2(
+            // GET http://www.example.com/ with all forms of compression (RFC 7541 §C.4.1)
+            RawHttp2.frame(
+                FrameType.HEADERS,
+                RawHttp2.END_HEADERS | RawHttp2.END_STREAM,
+                1,
+                HexFormat.of().parseHex("828684418cf1e3c2e5f23a6ba0ab90f4ff"))),
+        call("KV/Range", RangeRequest.newBuilder().setKey(KEY).build()),
+        call("KV/Put", PutRequest.newBuilder().setKey(KEY).setValue(KEY).build()),
+        call(
+            "Watch/Watch",
+            WatchRequest.newBuilder()
+                .setCreateRequest(WatchCreateRequest.newBuilder().setKey(KEY))
+                .build()));
+  }
+
+  /// Requests to the JSON gateway, with all headers that it reads.
+  static List<Recording> ofJsonRequests() {
+    String headers =
+        HOST
+            + "authorization: Bearer token.7\r\n"
+            + "grpc-metadata-hasleader: true\r\n"
+            + "grpc-timeout: 50m\r\n";
+    return List.of(
+        http1("POST /v3/kv/range" + headers + "content-length: 18\r\n\r\n{\"key\":\"ZnV6eg==\"}"),
+        http1(
+            "POST /v3/watch"
+                + headers
+                + "transfer-encoding: chunked\r\n\r\n"
+                + "14\r\n{\"create_request\":{}\r\n1\r\n}\r\n0\r\n\r\n"),
+        http1(
+            "GET /v3/lease/keepalive"
+                + headers
+                + WEB_SOCKET
+                + "sec-websocket-protocol: Bearer, token.7\r\n\r\n"));
+  }
+
+  /// Calls over WebSockets, with messages in one and in several frames.
+  static List<Recording> ofWebSockets() {
+    String ping = webSocketFrame(0x89, "?");
+    String close = webSocketFrame(0x88, "\u0003\u00e8"); // 1000
+    return List.of(
+        webSocket(
+            "watch",
+            webSocketFrame(0x81, "{\"create_request\":{\"key\":\"ZnV6eg==\"}}")
+                + ping
+                + webSocketFrame(0x81, "{\"progress_request\":{}}")),
+        webSocket(
+            "lease/keepalive",
+            webSocketFrame(0x01, "{\"ID\"") + ping + webSocketFrame(0x80, ":7}") + close),
+        webSocket("kv/range", webSocketFrame(0x82, "{\"key\":\"ZnV6eg==\"}") + close));
+  }
+
+  private static Recording webSocket(String path, String frames) {
+    return new Recording(
+        ByteString.copyFrom("GET /v3/" + path + HOST + WEB_SOCKET + "\r\n", US_ASCII),
+        ByteString.copyFrom(frames, ISO_8859_1));
+  }
+
+  /// Returns a frame of a client (RFC 6455 §5.2). Its mask is zero, so the text stays readable.
+  ///
+  /// @param kind the first byte
+  private static String webSocketFrame(int kind, String text) {
+    return (char) kind + "" + (char) (0x80 | text.length()) + "\0\0\0\0" + text;
+  }
+
+  private static Recording http1(String request) {
+    return of(ByteString.copyFrom(request, US_ASCII));
+  }
+
+  private static Recording http2(byte[]... request) {
+    return of(HTTP_2.concat(joined(request)));
+  }
+
+  private static Recording call(String method, MessageLite request) {
+    int length = request.getSerializedSize();
+    return http2(
+        RawHttp2.frame(
+            FrameType.HEADERS,
+            RawHttp2.END_HEADERS,
+            1,
+            RawHttp2.grpcHeaders("etcdserverpb." + method)),
+        RawHttp2.frame(
+            FrameType.DATA,
+            RawHttp2.END_STREAM,
+            1,
+            ByteBuffer.allocate(5 + length)
+                .put((byte) 0)
+                .putInt(length)
+                .put(request.toByteArray())
+                .array()));
+  }
+
+  /// What members say to each other, and the pages that they read.
+  ///
+  /// @param receiver the member that gets this
+  static List<Recording> ofMembers(long cluster, long receiver) {
+    Handshake.Builder handshake =
+        Handshake.newBuilder()
+            .setProtocolVersion(2)
+            .setClusterId(cluster)
+            .setMemberId(STRANGER)
+            .setStoreUuid(ByteString.copyFromUtf8("16 bytes of uuid"))
+            .setBootEpoch(1);
+    ByteString greeting = frames(handshake.build());
+    // The receiver remembers who has greeted it, and refuses a member that has changed.
+    ByteString toBeChanged = frames(handshake.clone().setMemberId(STRANGER + 1).build());
+    ByteString ofSnapshot = frames(handshake.setPurpose(Handshake.Purpose.SNAPSHOT).build());
+    return List.of(
+        http1("GET /members" + HOST + "\r\n"),
+        of(toBeChanged),
+        new Recording(greeting, messages(receiver)),
+        new Recording(ofSnapshot, frames(snapshot())));
+  }
+
+  /// Raft believes everything that arrives in a valid form. So its message is for another member,
+  /// and is read, but has no effect.
+  private static ByteString messages(long receiver) {
+    ByteString note =
+        Note.newBuilder()
+            .addQuestions(
+                Question.newBuilder().setToken(1).setHash(HashQuestion.newBuilder().setRevision(1)))
+            .addQuestions(
+                Question.newBuilder()
+                    .setToken(2)
+                    .setKeepAlive(KeepAliveQuestion.newBuilder().setLeaseId(7)))
+            .build()
+            .toByteString();
+    Envelope.Builder envelope = Envelope.newBuilder().setFrom(STRANGER).setTo(receiver);
+    return frames(
+        envelope.setPing(Ping.newBuilder().setNumber(1)).build(),
+        envelope.setNote(note).build(),
+        envelope.setPart(Part.newBuilder().setTotalBytes(1 << 20).setContent(note)).build(),
+        envelope
+            .setTo(STRANGER)
+            .setTerm(3)
+            .setAppendRequest(
+                AppendRequest.newBuilder()
+                    .addEntries(Entry.newBuilder().setTerm(3).setPayload(note)))
+            .build());
+  }
+
+  /// A snapshot that the member refuses, because it does not belong to its configuration.
+  private static SnapshotFrame snapshot() {
+    SnapshotOffer offer =
+        SnapshotOffer.newBuilder()
+            .setLastIncluded(EntryId.newBuilder().setTerm(3).setIndex(17))
+            .setConfiguration(Configuration.newBuilder().addVoters(STRANGER))
+            .build();
+    return SnapshotFrame.newBuilder()
+        .setBegin(
+            SnapshotBegin.newBuilder()
+                .setFormatVersion(1)
+                .setOffer(
+                    Envelope.newBuilder()
+                        .setFrom(STRANGER)
+                        .setTo(STRANGER)
+                        .setTerm(3)
+                        .setSnapshotOffer(offer))
+                .setBootEpoch(1)
+                .setNumber(1)
+                .addFiles(SnapshotBegin.File.newBuilder().setName("keys").setSizeBytes(100)))
+        .build();
+  }
+
+  private static ByteString frames(MessageLite... messages) {
+    ByteString frames = ByteString.EMPTY;
+    for (MessageLite message : messages) {
+      ByteBuffer length = ByteBuffer.allocate(Integer.BYTES).putInt(message.getSerializedSize());
+      frames = frames.concat(ByteString.copyFrom(length.flip())).concat(message.toByteString());
+    }
+    return frames;
+  }
+
+  /// Makes a request over TLS, and returns all encrypted bytes that the client has sent. If they
+  /// are sent again, the handshake fails in its second half.
+  ///
+  /// @param version in the JDK's form: `TLSv1.2`, `TLSv1.3`
+  static Recording ofTls(int port, SSLContext client, String version) throws IOException {
+    ByteArrayOutputStream sent = new ByteArrayOutputStream();
+    try (Socket connection =
+            new Socket(InetAddress.getLoopbackAddress(), port) {
+              @Override
+              public OutputStream getOutputStream() throws IOException {
+                return copying(super.getOutputStream(), sent);
+              }
+            };
+        SSLSocket socket =
+            (SSLSocket)
+                client.getSocketFactory().createSocket(connection, "127.0.0.1", port, true)) {
+      socket.setEnabledProtocols(new String[] {version});
+      socket.getOutputStream().write(("GET /version" + HOST + "\r\n").getBytes(US_ASCII));
+      if (socket.getInputStream().read() < 0) {
+        throw new IOException("no answer over " + version);
+      }
+    }
+    return of(ByteString.copyFrom(sent.toByteArray()));
+  }
+
+  private static OutputStream copying(OutputStream out, OutputStream copy) {
+    return new OutputStream() {
+      @Override
+      public void write(int next) throws IOException {
+        write(new byte[] {(byte) next});
+      }
+
+      @Override
+      public void write(byte[] bytes, int from, int length) throws IOException {
+        out.write(bytes, from, length);
+        copy.write(bytes, from, length);
+      }
+    };
+  }
+}

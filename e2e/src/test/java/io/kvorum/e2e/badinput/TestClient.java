@@ -1,0 +1,69 @@
+package io.kvorum.e2e.badinput;
+
+import com.google.protobuf.ByteString;
+import io.grpc.ChannelCredentials;
+import io.grpc.Grpc;
+import io.grpc.InsecureChannelCredentials;
+import io.grpc.ManagedChannel;
+import io.kvorum.e2e.ServerProcess;
+import io.kvorum.proto.etcd.HashKVRequest;
+import io.kvorum.proto.etcd.HashKVResponse;
+import io.kvorum.proto.etcd.KVGrpc;
+import io.kvorum.proto.etcd.LeaseGrpc;
+import io.kvorum.proto.etcd.MaintenanceGrpc;
+import io.kvorum.proto.etcd.PutRequest;
+import io.kvorum.proto.etcd.RangeRequest;
+import io.kvorum.proto.etcd.RangeResponse;
+import java.util.concurrent.TimeUnit;
+
+/// A connection to a server, with the few calls that these tests need.
+record TestClient(ManagedChannel channel) implements AutoCloseable {
+  private static final int MAX_ANSWER_BYTES = 256 << 20;
+  private static final long CALL_SECONDS = 20;
+
+  static TestClient of(ServerProcess server) {
+    return of(server, InsecureChannelCredentials.create());
+  }
+
+  static TestClient of(ServerProcess server, ChannelCredentials credentials) {
+    return new TestClient(
+        Grpc.newChannelBuilder(server.endpoint(), credentials)
+            .maxInboundMessageSize(MAX_ANSWER_BYTES)
+            .build());
+  }
+
+  KVGrpc.KVBlockingStub kv() {
+    return KVGrpc.newBlockingStub(channel).withDeadlineAfter(CALL_SECONDS, TimeUnit.SECONDS);
+  }
+
+  LeaseGrpc.LeaseBlockingStub lease() {
+    return LeaseGrpc.newBlockingStub(channel).withDeadlineAfter(CALL_SECONDS, TimeUnit.SECONDS);
+  }
+
+  /// Writes a key, and returns the revision of the write.
+  long put(String key, ByteString value) {
+    PutRequest request =
+        PutRequest.newBuilder().setKey(ByteString.copyFromUtf8(key)).setValue(value).build();
+    return kv().put(request).getHeader().getRevision();
+  }
+
+  long put(String key, String value) {
+    return put(key, ByteString.copyFromUtf8(value));
+  }
+
+  RangeResponse get(String key) {
+    return kv().range(RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8(key)).build());
+  }
+
+  /// The hash of all keys and values, with the revisions to which it belongs.
+  HashKVResponse hash() {
+    return MaintenanceGrpc.newBlockingStub(channel)
+        .withDeadlineAfter(CALL_SECONDS, TimeUnit.SECONDS)
+        .hashKV(HashKVRequest.getDefaultInstance());
+  }
+
+  @Override
+  public void close() {
+    channel.shutdownNow();
+  }
+}

@@ -1,0 +1,81 @@
+package io.kvorum.e2e.bounds;
+
+import java.util.concurrent.TimeUnit;
+
+/// A client that makes one call after the other, and measures the longest time that it had to wait.
+final class Bystander implements AutoCloseable {
+  private static final long PAUSE_MILLIS = 20;
+
+  /// The pause before another attempt, as in real clients.
+  private static final long PAUSE_AFTER_FAILURE_MILLIS = 100;
+
+  private final String name;
+  private final Runnable call;
+  private final Thread thread;
+  private volatile boolean stopped;
+  private long calls;
+  private long failures;
+  private long longestNanos;
+
+  private Bystander(String name, Runnable call) {
+    this.name = name;
+    this.call = call;
+    this.thread = Thread.ofPlatform().name(name).daemon().unstarted(this::run);
+  }
+
+  /// Starts a client.
+  ///
+  /// @param call makes one call; throws if it is refused or its answer is wrong
+  static Bystander start(String name, Runnable call) {
+    Bystander bystander = new Bystander(name, call);
+    bystander.thread.start();
+    return bystander;
+  }
+
+  private void run() {
+    try {
+      while (!stopped) {
+        long begunNanos = System.nanoTime();
+        long pauseMillis = PAUSE_MILLIS;
+        try {
+          call.run();
+        } catch (RuntimeException | AssertionError wrong) {
+          failures++;
+          pauseMillis = PAUSE_AFTER_FAILURE_MILLIS;
+        }
+        calls++;
+        longestNanos = Math.max(longestNanos, System.nanoTime() - begunNanos);
+        TimeUnit.MILLISECONDS.sleep(pauseMillis);
+      }
+    } catch (InterruptedException e) {
+      // The test has ended.
+    }
+  }
+
+  /// How many calls were answered. May be called only after [#close].
+  long calls() {
+    return calls;
+  }
+
+  /// How many calls failed. May be called only after [#close].
+  long failures() {
+    return failures;
+  }
+
+  @Override
+  public String toString() {
+    return "%s %d ms (%d calls, %d failed)"
+        .formatted(name, longestNanos / 1_000_000, calls, failures);
+  }
+
+  /// Ends the client after its current call.
+  @Override
+  public void close() {
+    stopped = true;
+    try {
+      thread.join();
+    } catch (InterruptedException e) {
+      throw new AssertionError("interrupted", e);
+    }
+  }
+}

@@ -1,0 +1,20 @@
+package io.kvorum.e2e.bounds;
+
+import io.grpc.stub.StreamObserver;
+import java.util.concurrent.CompletableFuture;
+
+/// Completes a future with the first answer of a stream, or with the error that ended it.
+record FirstAnswer<T>(CompletableFuture<T> first) implements StreamObserver<T> {
+  @Override
+  public void onNext(T answer) {
+    first.complete(answer);
+  }
+
+  @Override
+  public void onError(Throwable error) {
+    first.completeExceptionally(error);
+  }
+
+  @Override
+  public void onCompleted() {}
+}

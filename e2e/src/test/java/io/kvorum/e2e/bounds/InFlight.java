@@ -1,0 +1,47 @@
+package io.kvorum.e2e.bounds;
+
+import io.grpc.stub.StreamObserver;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
+
+/// Limits how many requests wait for their answers at the same time.
+final class InFlight {
+  private final int most;
+  private final Semaphore free;
+  private final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
+
+  InFlight(int most) {
+    this.most = most;
+    this.free = new Semaphore(most);
+  }
+
+  /// Waits until another request may be sent, and returns the observer for its answer.
+  <T> StreamObserver<T> next() throws InterruptedException {
+    free.acquire();
+    return new StreamObserver<>() {
+      @Override
+      public void onNext(T answer) {}
+
+      @Override
+      public void onError(Throwable error) {
+        failure.compareAndSet(null, error);
+        free.release();
+      }
+
+      @Override
+      public void onCompleted() {
+        free.release();
+      }
+    };
+  }
+
+  /// Waits for all answers. Fails if a request has failed.
+  void finish() throws InterruptedException {
+    free.acquire(most);
+    Throwable error = failure.get();
+    if (error != null) {
+      throw new IllegalStateException("a request failed", error);
+    }
+  }
+}

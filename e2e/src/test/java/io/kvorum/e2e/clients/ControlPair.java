@@ -1,0 +1,257 @@
+package io.kvorum.e2e.clients;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.kvorum.e2e.EtcdPrograms;
+import io.kvorum.e2e.ServerKind;
+import io.kvorum.e2e.ServerProcess;
+import io.kvorum.e2e.clients.ExternalProgram.Printed;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/// Runs the same commands twice, and compares what they print: with two clients, or on two servers.
+///
+/// Both servers advertise the same URLs, so they have the same ids. Values that still differ are
+/// replaced before the comparison: ports, ids of leases, and times. Log lines of etcdctl are
+/// ignored.
+final class ControlPair implements AutoCloseable {
+  private static final String SAME_PEER = "http://127.0.0.1:2380";
+  private static final Pattern LOG_LINE = Pattern.compile("(?m)^\\{\"level\":.*\n");
+  private static final Pattern DURATION =
+      Pattern.compile("\\d+(\\.\\d+)?(ns|\u00c2\u00b5s|ms)|\\d+\\.\\d+s");
+  private static final Pattern SECONDS_LEFT =
+      Pattern.compile("(?<=remaining\\(|\"ttl\":|\"TTL\" : )\\d+");
+
+  /// The random part at the end of a lock's key.
+  private static final Pattern LOCK_KEY = Pattern.compile("(?<=/)[0-9a-f]{12,16}\\b");
+
+  /// The list of members. Its order depends on the ids, which depend on the second in which a
+  /// member was added.
+  private static final Pattern MEMBERS = Pattern.compile("(?<=ETCD_INITIAL_CLUSTER=\")[^\"]*");
+
+  /// What two servers measure, their patch releases, and the hashes of their stores, which have
+  /// different formats.
+  private static final Pattern OF_ITS_STORE =
+      Pattern.compile(
+          "\\d+(\\.\\d+)? ?(B|kB|MB|%)(?=,| )"
+              + "|(?<=3\\.7\\.)\\d+"
+              + "|(?<=\"(dbSize|dbSizeInUse|raftIndex|raftAppliedIndex|hash)\":)\\d+"
+              + "|(?<=\"(DBSize|DBSizeInUse|RaftIndex|RaftAppliedIndex|Hash)\" : )\\d+");
+
+  /// What is between two columns, in lines and in tables.
+  private static final String GAP = "(?:, | +\u00e2\u0094\u0082 +)";
+
+  /// The same hashes, and the indexes of the log, in columns.
+  private static final Pattern HASH_COLUMN =
+      Pattern.compile("(\\{port}" + GAP + ")\\d+(?=" + GAP + "\\d+[^\\d\\n]*\\n)");
+
+  private static final Pattern INDEX_COLUMNS =
+      Pattern.compile("((?:true|false)" + GAP + "\\d+" + GAP + ")\\d+(" + GAP + ")\\d+");
+
+  private static final String FRAME = "\u00e2\u0094\u0080";
+
+  private final Kind kind;
+  private final Side model;
+  private final Side compared;
+  private final List<String> differences = new ArrayList<>();
+
+  /// What is compared.
+  enum Kind {
+    /// `kvorum ctl` with etcdctl, each on a Kvorum server of its own.
+    CLIENTS(ServerKind.KVORUM, ControlProgram.KVORUM_CTL),
+    /// Kvorum with etcd. Both are asked by etcdctl.
+    SERVERS(ServerKind.ETCD, ControlProgram.ETCDCTL);
+
+    private final ServerKind modelServer;
+    private final ControlProgram comparedClient;
+
+    Kind(ServerKind modelServer, ControlProgram comparedClient) {
+      this.modelServer = modelServer;
+      this.comparedClient = comparedClient;
+    }
+  }
+
+  ControlPair(Kind kind, Path directory) throws IOException {
+    this.kind = kind;
+    assumeTrue(kind == Kind.CLIENTS || EtcdPrograms.find("etcd").isPresent(), EtcdPrograms.REMEDY);
+    model =
+        new Side(
+            ControlProgram.ETCDCTL,
+            kind.modelServer,
+            Files.createDirectory(directory.resolve("a")));
+    compared =
+        new Side(
+            kind.comparedClient, ServerKind.KVORUM, Files.createDirectory(directory.resolve("b")));
+  }
+
+  /// One program with its server, and the ids that only this server has.
+  private static final class Side implements AutoCloseable {
+    private final ServerProcess server;
+    private final ExternalProgram program;
+    private final Map<String, Long> ids = new LinkedHashMap<>();
+
+    Side(ControlProgram control, ServerKind kind, Path directory) throws IOException {
+      ExternalProgram installed = control.in(directory);
+      server =
+          ServerProcess.start(
+              kind.command(),
+              directory,
+              "--initial-advertise-peer-urls=" + SAME_PEER,
+              "--initial-cluster=default=" + SAME_PEER);
+      program = installed.with("ETCDCTL_ENDPOINTS", server.endpoint());
+    }
+
+    Printed run(String input, List<String> words) throws IOException, InterruptedException {
+      List<String> own = new ArrayList<>();
+      for (String word : words) {
+        String replaced = word.replace("{endpoint}", server.endpoint());
+        for (Map.Entry<String, Long> id : ids.entrySet()) {
+          replaced = replaced.replace(id.getKey(), "%016x".formatted(id.getValue()));
+        }
+        own.add(replaced);
+      }
+      return program.runApart(input, own);
+    }
+
+    void learn(String name, String pattern, Printed streams) {
+      Matcher matcher = Pattern.compile(pattern).matcher(streams.output());
+      assertThat(matcher.find()).as("%s in %s", pattern, streams).isTrue();
+      String hex = matcher.group("hex");
+      long id =
+          hex == null ? Long.parseLong(matcher.group("decimal")) : Long.parseUnsignedLong(hex, 16);
+      ids.put("{" + name + "}", id);
+    }
+
+    Printed withoutOwn(Printed streams) {
+      return new Printed(
+          streams.status(), withoutOwn(streams.output()), withoutOwn(streams.errors()));
+    }
+
+    private String withoutOwn(String text) {
+      String same = LOG_LINE.matcher(text).replaceAll("");
+      for (Map.Entry<String, Long> id : ids.entrySet()) {
+        // Short ids of leases are filled up with zeros, and those of members with spaces.
+        same =
+            same.replace("%016x".formatted(id.getValue()), id.getKey())
+                .replace("%16x".formatted(id.getValue()), id.getKey())
+                .replace(Long.toString(id.getValue()), id.getKey());
+      }
+      same = same.replace(Integer.toString(server.clientPort()), "{port}");
+      same = LOCK_KEY.matcher(same).replaceAll("{lease}");
+      same = DURATION.matcher(same).replaceAll("{time}");
+      same = SECONDS_LEFT.matcher(same).replaceAll("{seconds}");
+      same = MEMBERS.matcher(same).replaceAll(members -> sorted(members.group()));
+      return same.contains(FRAME) && same.contains("{time}") ? withoutWidths(same) : same;
+    }
+
+    private static String sorted(String words) {
+      return Stream.of(words.split(",", -1)).sorted().collect(Collectors.joining(","));
+    }
+
+    @Override
+    public void close() {
+      server.close();
+    }
+  }
+
+  /// Runs a command with both programs. `{endpoint}` and the names of learned ids are replaced in
+  /// its words.
+  void compare(String... words) throws IOException, InterruptedException {
+    compareWithInput("", words);
+  }
+
+  void compareWithInput(String input, String... words) throws IOException, InterruptedException {
+    List<String> all = List.of(words);
+    compare(all, model.run(input, all), compared.run(input, all));
+  }
+
+  /// Like [#compareWithInput], but the input stays open until the programs end.
+  void compareWithOpenInput(String input, String... words)
+      throws IOException, InterruptedException {
+    List<String> all = List.of(words);
+    compare(
+        all,
+        model.program.runWithOpenInput(input, all),
+        compared.program.runWithOpenInput(input, all));
+  }
+
+  /// Like [#compare(String...)], for commands that run until they are interrupted. They are
+  /// interrupted when they have printed something.
+  void compareInterrupted(String... words) throws IOException, InterruptedException {
+    List<String> all = List.of(words);
+    compare(all, model.program.runUntilItPrints(all), compared.program.runUntilItPrints(all));
+  }
+
+  private void compare(List<String> words, Printed ofModel, Printed ofCompared) {
+    Printed expected = comparable(model.withoutOwn(ofModel));
+    Printed actual = comparable(compared.withoutOwn(ofCompared));
+    if (!actual.equals(expected)) {
+      differences.add("%s%n  expected: %s%n  but was:  %s".formatted(words, expected, actual));
+    }
+  }
+
+  private Printed comparable(Printed streams) {
+    return switch (kind) {
+      case CLIENTS -> streams;
+      case SERVERS ->
+          new Printed(streams.status(), withoutMeasurements(streams.output()), streams.errors());
+    };
+  }
+
+  private static String withoutMeasurements(String text) {
+    String same = OF_ITS_STORE.matcher(text).replaceAll("{n}");
+    same = HASH_COLUMN.matcher(same).replaceAll("$1{n}");
+    same = INDEX_COLUMNS.matcher(same).replaceAll("$1{n}$2{n}");
+    return same.contains(FRAME) ? withoutWidths(same) : same;
+  }
+
+  /// Removes differences in the width of columns.
+  private static String withoutWidths(String table) {
+    return table.replaceAll(" +", " ").replaceAll("(" + FRAME + ")+", FRAME);
+  }
+
+  /// Compares the exit status and the first line of the error. What follows is the help, which is
+  /// different in `kvorum ctl`.
+  void compareFirstLine(String... words) throws IOException, InterruptedException {
+    List<String> all = List.of(words);
+    compare(all, firstLine(model.run("", all)), firstLine(compared.run("", all)));
+  }
+
+  private static Printed firstLine(Printed streams) {
+    return new Printed(streams.status(), "", streams.errors().lines().findFirst().orElse(""));
+  }
+
+  /// Like [#compare(String...)], and stores the id that each program prints under `{name}`.
+  ///
+  /// @param pattern finds the id as its group `hex`, or else as `decimal`
+  void learn(String name, String pattern, String... words)
+      throws IOException, InterruptedException {
+    List<String> all = List.of(words);
+    Printed ofModel = model.run("", all);
+    Printed ofCompared = compared.run("", all);
+    model.learn(name, pattern, ofModel);
+    compared.learn(name, pattern, ofCompared);
+    compare(all, ofModel, ofCompared);
+  }
+
+  /// Fails if any of the comparisons has found a difference.
+  void assertSame() {
+    assertThat(differences).as(() -> String.join("\n", differences)).isEmpty();
+  }
+
+  @Override
+  public void close() {
+    model.close();
+    compared.close();
+  }
+}

@@ -1,0 +1,190 @@
+package io.kvorum.e2e.clients;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.kvorum.e2e.EtcdPrograms;
+import io.kvorum.e2e.ServerProcess;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+
+/// Runs a program of this machine.
+///
+/// @param command the command that starts it, without arguments
+record ExternalProgram(List<String> command, Path directory, Map<String, String> environment) {
+  private static final Duration LIMIT = Duration.ofMinutes(4);
+
+  ExternalProgram {
+    command = List.copyOf(command);
+    environment = Map.copyOf(environment);
+  }
+
+  static ExternalProgram of(Path executable, Path directory) {
+    return new ExternalProgram(List.of(executable.toString()), directory, Map.of());
+  }
+
+  /// Finds the program `name`. If it is missing, skips the test and says what to install.
+  static ExternalProgram required(String name, String remedy, Path directory) {
+    var found = ServerProcess.program(name);
+    assumeTrue(found.isPresent(), "needs " + name + ": " + remedy);
+    return of(found.orElseThrow(), directory);
+  }
+
+  /// Finds the current etcdctl, or skips the test.
+  static ExternalProgram etcdctl(Path directory) {
+    var found = EtcdPrograms.find("etcdctl");
+    assumeTrue(found.isPresent(), EtcdPrograms.REMEDY);
+    return of(found.orElseThrow(), directory);
+  }
+
+  /// Returns the packaged `kvorum ctl` of this checkout.
+  static ExternalProgram kvorumCtl(Path directory) {
+    Path root = Path.of(System.getProperty("kvorum.root", ".")).toAbsolutePath();
+    return new ExternalProgram(
+        List.of(
+            Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+            "-XX:+UseSerialGC",
+            "-XX:TieredStopAtLevel=1",
+            "-Xshare:auto",
+            // The first run stores the loaded classes in an archive, which halves the time of later
+            // runs.
+            "-XX:-PrintWarnings", // the JVM warns whenever it cannot use the archive
+            "-XX:+AutoCreateSharedArchive",
+            "-XX:SharedArchiveFile=" + root.resolve("target/ctl-classes.jsa"),
+            "-Xlog:disable",
+            "--enable-native-access=ALL-UNNAMED",
+            "--sun-misc-unsafe-memory-access=allow",
+            "-cp",
+            root.resolve("kvserver/target/dist/lib/kvorum.jar").toString(),
+            "io.kvorum.cli.ctl.Main"),
+        directory,
+        Map.of());
+  }
+
+  ExternalProgram with(String variable, String value) {
+    Map<String, String> more = new TreeMap<>(environment);
+    more.put(variable, value);
+    return new ExternalProgram(command, directory, more);
+  }
+
+  /// The exit status of a run, and everything that it printed on both streams.
+  record Outcome(int status, String output) {}
+
+  /// Runs the program to its end, with an empty standard input.
+  Outcome run(String... arguments) throws IOException, InterruptedException {
+    return run("", List.of(arguments));
+  }
+
+  Outcome run(String input, List<String> arguments) throws IOException, InterruptedException {
+    Path output = Files.createTempFile(directory, "output", ".txt");
+    Process process = start(output, arguments);
+    feed(input, process);
+    awaitEnd(process);
+    return new Outcome(process.exitValue(), Files.readString(output));
+  }
+
+  private static void feed(String input, Process process) {
+    try (var standardInput = process.getOutputStream()) {
+      standardInput.write(input.getBytes(StandardCharsets.UTF_8));
+    } catch (IOException e) {
+      // The program has ended without reading its input. The test checks its status and output.
+    }
+  }
+
+  private void awaitEnd(Process process) throws IOException, InterruptedException {
+    if (!process.waitFor(LIMIT.toSeconds(), TimeUnit.SECONDS)) {
+      process.destroyForcibly();
+      throw new IOException(command + " did not end in " + LIMIT);
+    }
+  }
+
+  /// The exit status of a run, and what it printed on each stream, one `char` per byte.
+  record Printed(int status, String output, String errors) {}
+
+  /// Like [#run(String, List)], but keeps the two streams apart.
+  Printed runApart(String input, List<String> arguments) throws IOException, InterruptedException {
+    return runApart(arguments, (process, output) -> feed(input, process));
+  }
+
+  /// Like [#runApart(String, List)], but the input stays open until the program ends.
+  Printed runWithOpenInput(String input, List<String> arguments)
+      throws IOException, InterruptedException {
+    return runApart(
+        arguments,
+        (process, output) -> {
+          process.getOutputStream().write(input.getBytes(StandardCharsets.UTF_8));
+          process.getOutputStream().flush();
+          process.onExit().join();
+        });
+  }
+
+  /// Interrupts the program, like Ctrl-C, when it has printed something.
+  Printed runUntilItPrints(List<String> arguments) throws IOException, InterruptedException {
+    return runApart(
+        arguments,
+        (process, output) -> {
+          while (Files.size(output) == 0 && process.isAlive()) {
+            TimeUnit.MILLISECONDS.sleep(10);
+          }
+          List<String> interrupt = List.of("kill", "-INT", Long.toString(process.pid()));
+          new ProcessBuilder(interrupt).start().onExit().join();
+        });
+  }
+
+  private interface Companion {
+    void accompany(Process process, Path output) throws IOException, InterruptedException;
+  }
+
+  private Printed runApart(List<String> arguments, Companion companion)
+      throws IOException, InterruptedException {
+    Path output = Files.createTempFile(directory, "output", ".txt");
+    Path errors = Files.createTempFile(directory, "errors", ".txt");
+    Process process =
+        builder(arguments)
+            .redirectErrorStream(false)
+            .redirectOutput(output.toFile())
+            .redirectError(errors.toFile())
+            .start();
+    companion.accompany(process, output);
+    awaitEnd(process);
+    return new Printed(
+        process.exitValue(),
+        Files.readString(output, StandardCharsets.ISO_8859_1),
+        Files.readString(errors, StandardCharsets.ISO_8859_1));
+  }
+
+  /// Starts the program so that the caller can read its output. The caller must end it.
+  Process startReadable(List<String> arguments) throws IOException {
+    return builder(arguments).start();
+  }
+
+  private Process start(Path output, List<String> arguments) throws IOException {
+    return builder(arguments).redirectOutput(output.toFile()).start();
+  }
+
+  private ProcessBuilder builder(List<String> arguments) {
+    List<String> words = new ArrayList<>(command);
+    words.addAll(arguments);
+    ProcessBuilder builder = new ProcessBuilder(words);
+    builder.directory(directory.toFile());
+    builder.environment().putAll(environment);
+    return builder.redirectErrorStream(true);
+  }
+
+  /// Runs the program, and fails if its exit status is not 0.
+  String succeed(String... arguments) throws IOException, InterruptedException {
+    Outcome outcome = run(arguments);
+    assertThat(outcome.status())
+        .as("%s %s:%n%s", command, List.of(arguments), outcome.output())
+        .isZero();
+    return outcome.output();
+  }
+}

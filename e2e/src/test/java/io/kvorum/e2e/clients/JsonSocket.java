@@ -1,0 +1,57 @@
+package io.kvorum.e2e.clients;
+
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.WebSocket;
+import java.util.Objects;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/// Collects the messages that come through a WebSocket.
+final class JsonSocket implements WebSocket.Listener {
+  private static final int PATIENCE_SECONDS = 60;
+
+  private final BlockingQueue<String> arrived = new LinkedBlockingQueue<>();
+  private final StringBuilder text = new StringBuilder();
+
+  private JsonSocket() {}
+
+  /// Sends messages, each after the answer to the one before, and returns the answers in lines.
+  ///
+  /// @param token travels as a subprotocol, as browsers have to send it; none if it is empty
+  static String exchange(URI uri, String token, String... messages) throws InterruptedException {
+    JsonSocket answers = new JsonSocket();
+    StringBuilder lines = new StringBuilder();
+    try (HttpClient client = HttpClient.newHttpClient()) {
+      WebSocket.Builder builder = client.newWebSocketBuilder();
+      if (!token.isEmpty()) {
+        var _ = builder.subprotocols("Bearer", token);
+      }
+      WebSocket socket = builder.buildAsync(uri, answers).join();
+      lines.append(socket.getSubprotocol()).append('\n');
+      for (String message : messages) {
+        var _ = socket.sendText(message, true).join();
+        lines.append(
+            Objects.requireNonNull(
+                answers.arrived.poll(PATIENCE_SECONDS, TimeUnit.SECONDS), "no answer"));
+        lines.append('\n');
+      }
+      socket.abort();
+    }
+    return lines.toString();
+  }
+
+  @Override
+  public @Nullable CompletionStage<?> onText(WebSocket socket, CharSequence part, boolean last) {
+    text.append(part);
+    if (last) {
+      arrived.add(text.toString());
+      text.setLength(0);
+    }
+    socket.request(1);
+    return null;
+  }
+}

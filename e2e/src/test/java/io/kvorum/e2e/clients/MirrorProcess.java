@@ -1,0 +1,103 @@
+package io.kvorum.e2e.clients;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/// A running `kvorum mirror`, and the lines that it has printed.
+final class MirrorProcess implements AutoCloseable {
+  private static final Duration PATIENCE = Duration.ofMinutes(4);
+  private static final Pattern EQUALITY =
+      Pattern.compile("source_revision=([0-9]+) revision=([0-9]+)");
+
+  private final Process process;
+  private final List<String> lines = new CopyOnWriteArrayList<>();
+  private final Thread reader;
+
+  private MirrorProcess(Process process) {
+    this.process = process;
+    this.reader = Thread.ofVirtual().unstarted(this::read);
+  }
+
+  static MirrorProcess start(Path directory, String... flags) throws IOException {
+    List<String> arguments = new ArrayList<>(List.of("mirror"));
+    arguments.addAll(List.of(flags));
+    MirrorProcess mirror =
+        new MirrorProcess(ExternalProgram.kvorumCtl(directory).startReadable(arguments));
+    mirror.reader.start();
+    return mirror;
+  }
+
+  private void read() {
+    try (BufferedReader output = process.inputReader(StandardCharsets.UTF_8)) {
+      output.lines().forEach(lines::add);
+    } catch (IOException e) {
+      lines.add("(its output cannot be read: " + e + ")");
+    }
+  }
+
+  /// Waits until all keys have been compared, so that the mirror follows the source.
+  MirrorProcess awaitFollowing() throws InterruptedException {
+    return awaitLine("equal at revision ");
+  }
+
+  MirrorProcess awaitLine(String prefix) throws InterruptedException {
+    long deadlineNanos = System.nanoTime() + PATIENCE.toNanos();
+    while (lines.stream().noneMatch(line -> line.startsWith(prefix))) {
+      assertThat(process.isAlive()).as("%s", lines).isTrue();
+      assertThat(System.nanoTime()).as("%s", lines).isLessThan(deadlineNanos);
+      TimeUnit.MILLISECONDS.sleep(20);
+    }
+    return this;
+  }
+
+  /// Two revisions at which the copied keys are the same.
+  record Equality(long sourceRevision, long revision) {}
+
+  /// Asks the mirror to end, and returns what it prints then.
+  Equality stop() throws InterruptedException {
+    terminate();
+    assertThat(end()).as("%s", lines).isZero();
+    Matcher last = EQUALITY.matcher(lines.getLast());
+    assertThat(last.matches()).as("%s", lines).isTrue();
+    return new Equality(Long.parseLong(last.group(1)), Long.parseLong(last.group(2)));
+  }
+
+  /// Sends SIGTERM.
+  void terminate() {
+    boolean _ = process.toHandle().destroy(); // `process.destroy` would close its output
+  }
+
+  /// Waits until the mirror ends by itself, and returns its last line.
+  String refusal() throws InterruptedException {
+    assertThat(end()).as("%s", lines).isOne();
+    return lines.getLast();
+  }
+
+  private int end() throws InterruptedException {
+    assertThat(process.waitFor(PATIENCE.toSeconds(), TimeUnit.SECONDS)).as("%s", lines).isTrue();
+    reader.join();
+    return process.exitValue();
+  }
+
+  List<String> lines() {
+    return lines;
+  }
+
+  /// Sends SIGKILL, and returns when the process has ended.
+  @Override
+  public void close() {
+    boolean _ = process.toHandle().destroyForcibly();
+    process.onExit().join();
+  }
+}

@@ -1,0 +1,184 @@
+package io.kvorum.e2e.clients;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kvorum.client.Client;
+import io.kvorum.client.Delete;
+import io.kvorum.client.KeepAlive;
+import io.kvorum.client.Put;
+import io.kvorum.client.Txn;
+import io.kvorum.proto.etcd.PutResponse;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Collectors;
+
+/// Writes up to 2,000 times per second: puts, deletes and transactions, some of them with leases
+/// that end, are revoked, or are kept alive.
+///
+/// Keys that begin with [#OLD_KEYS] exist before the mirror begins, and change all the time. Those
+/// that begin with [#NEW_KEYS] are written after [#beginHistory].
+final class MirroredLoad implements AutoCloseable {
+  static final String OLD_KEYS = "old/";
+  static final String NEW_KEYS = "new/";
+  static final String LAST_KEY = NEW_KEYS + "last";
+
+  private static final int OLD_COUNT = 3000;
+  private static final int NEW_COUNT = 300;
+  private static final int MOST_PER_SECOND = 2000;
+  private static final int IN_FLIGHT = 64;
+  private static final Duration SHORT_TTL = Duration.ofSeconds(3);
+  private static final Duration LONG_TTL = Duration.ofMinutes(5);
+  private static final Duration PATIENCE = Duration.ofMinutes(4);
+
+  private final Client client;
+  private final Random random = new Random(21);
+  private final Semaphore free = new Semaphore(IN_FLIGHT);
+  private final AtomicInteger written = new AtomicInteger();
+  private final List<KeepAlive> kept = new ArrayList<>();
+  private final CompletableFuture<Void> result = new CompletableFuture<>();
+  private volatile String prefix = OLD_KEYS;
+  private volatile boolean isEnding;
+
+  private MirroredLoad(Client client) {
+    this.client = client;
+  }
+
+  static MirroredLoad start(String endpoint) {
+    MirroredLoad load = new MirroredLoad(Client.builder(endpoint).callTimeout(PATIENCE).build());
+    for (int i = 0; i < OLD_COUNT; i++) {
+      load.write(load.client.kv().put(OLD_KEYS + i, "first"));
+    }
+    for (int i = 0; i < 3; i++) {
+      load.kept.add(load.client.lease().grantAndKeepAlive(LONG_TTL).join());
+    }
+    Thread.ofVirtual().name("load").start(load::run);
+    return load;
+  }
+
+  private void run() {
+    try {
+      long beginNanos = System.nanoTime();
+      for (int i = 0; !isEnding; i++) {
+        write(next(i));
+        long wantedNanos = TimeUnit.SECONDS.toNanos(i) / MOST_PER_SECOND;
+        TimeUnit.NANOSECONDS.sleep(wantedNanos - (System.nanoTime() - beginNanos));
+      }
+      free.acquire(IN_FLIGHT);
+      result.complete(null);
+    } catch (InterruptedException | RuntimeException e) {
+      result.completeExceptionally(e);
+    }
+  }
+
+  /// Waits until there is room for another request.
+  private void write(CompletableFuture<?> request) {
+    free.acquireUninterruptibly();
+    var _ =
+        request.whenComplete(
+            (_, failure) -> {
+              free.release();
+              written.incrementAndGet();
+              if (failure != null) {
+                result.completeExceptionally(failure);
+              }
+            });
+  }
+
+  private CompletableFuture<?> next(int i) {
+    String value = "value " + i;
+    Put put = Put.of(key(), value);
+    return switch (i % 100) {
+      case 0 ->
+          client.lease().grant(SHORT_TTL).thenCompose(l -> putUnlessExpired(put.lease(l.getID())));
+      case 1 -> client.kv().put(put.lease(kept.get(random.nextInt(kept.size())).id()));
+      case 2 ->
+          client
+              .lease()
+              .grant(LONG_TTL)
+              .thenCompose(
+                  lease ->
+                      client
+                          .kv()
+                          .put(put.lease(lease.getID()))
+                          .thenCompose(_ -> client.lease().revoke(lease.getID())));
+      case 3, 4, 5, 6, 7, 8, 9 -> client.kv().delete(key());
+      case 10, 11, 12 ->
+          client
+              .kv()
+              .txn(
+                  Txn.when()
+                      .then(
+                          Put.of(prefix + "x", value),
+                          Put.of(prefix + "y", value),
+                          Delete.of(prefix + "z" + random.nextInt(2))));
+      case 13 -> client.kv().put(prefix + "z" + random.nextInt(2), value);
+      case 14 ->
+          i % 5000 == 14
+              ? client.kv().delete(Delete.prefix(OLD_KEYS + "1")) // a thousand keys at once
+              : client.kv().put(put);
+      default -> client.kv().put(put);
+    };
+  }
+
+  /// On a slow machine, a short lease may expire before its key is written.
+  private CompletableFuture<PutResponse> putUnlessExpired(Put put) {
+    return client
+        .kv()
+        .put(put)
+        .exceptionallyCompose(
+            failure ->
+                String.valueOf(failure.getMessage()).contains("requested lease not found")
+                    ? CompletableFuture.completedFuture(PutResponse.getDefaultInstance())
+                    : CompletableFuture.failedFuture(failure));
+  }
+
+  private String key() {
+    return prefix + random.nextInt(prefix.equals(NEW_KEYS) ? NEW_COUNT : OLD_COUNT);
+  }
+
+  /// From now on, also writes keys that did not exist before.
+  void beginHistory() {
+    prefix = NEW_KEYS;
+  }
+
+  /// Waits until so many more requests have been carried out.
+  void awaitMore(int requests) throws InterruptedException {
+    int wanted = written.get() + requests;
+    long deadlineNanos = System.nanoTime() + PATIENCE.toNanos();
+    while (written.get() < wanted) {
+      assertThat(result).isNotDone();
+      assertThat(System.nanoTime()).isLessThan(deadlineNanos);
+      TimeUnit.MILLISECONDS.sleep(10);
+    }
+  }
+
+  /// Stops, and waits until all leases have ended except for those that are kept alive.
+  void end() throws Exception {
+    isEnding = true;
+    result.get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
+    Set<Long> wanted = keptLeases();
+    long deadlineNanos = System.nanoTime() + PATIENCE.toNanos();
+    while (!MirrorTest.leases(client).equals(wanted)) {
+      assertThat(System.nanoTime()).isLessThan(deadlineNanos);
+      TimeUnit.MILLISECONDS.sleep(100);
+    }
+    var _ = client.kv().put(LAST_KEY, "").join();
+  }
+
+  Set<Long> keptLeases() {
+    return kept.stream().map(KeepAlive::id).collect(Collectors.toSet());
+  }
+
+  @Override
+  public void close() {
+    isEnding = true;
+    client.close();
+  }
+}

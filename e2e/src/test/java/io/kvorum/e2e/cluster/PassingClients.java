@@ -1,0 +1,116 @@
+package io.kvorum.e2e.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import io.grpc.ChannelCredentials;
+import io.grpc.Grpc;
+import io.grpc.ManagedChannel;
+import io.grpc.StatusRuntimeException;
+import io.kvorum.proto.etcd.KVGrpc;
+import io.kvorum.proto.etcd.PutRequest;
+import io.kvorum.proto.etcd.RangeRequest;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/// Clients that open a new connection, write a key, read it and close the connection, again and
+/// again. A connection that is refused or lost is a failure. They only repeat a request if a member
+/// has answered that the cluster did not process it in time.
+final class PassingClients implements AutoCloseable {
+  private static final int CLIENTS_PER_MEMBER = 2;
+  private static final int CALL_SECONDS = 20;
+  private static final int PAUSE_MILLIS = 20;
+  private static final Duration PATIENCE = Duration.ofMinutes(1);
+
+  private final List<Thread> threads = new ArrayList<>();
+  private final Map<String, ChannelCredentials> lastUsed = new ConcurrentHashMap<>();
+  private final Queue<String> failures = new ConcurrentLinkedQueue<>();
+  private final AtomicInteger visits = new AtomicInteger();
+  private final AtomicInteger repeated = new AtomicInteger();
+  private volatile ChannelCredentials credentials;
+  private volatile boolean isStopped;
+
+  PassingClients(List<String> endpoints, ChannelCredentials credentials) {
+    this.credentials = credentials;
+    for (int i = 0; i < endpoints.size() * CLIENTS_PER_MEMBER; i++) {
+      String name = "passing-" + i;
+      String endpoint = endpoints.get(i % endpoints.size());
+      threads.add(Thread.ofPlatform().name(name).daemon().start(() -> run(name, endpoint)));
+    }
+  }
+
+  private void run(String name, String endpoint) {
+    try {
+      while (!isStopped) {
+        ChannelCredentials used = credentials;
+        while (!visit(name, endpoint, used)) {
+          repeated.incrementAndGet();
+        }
+        lastUsed.put(name, used);
+        TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS);
+      }
+    } catch (StatusRuntimeException | InterruptedException e) {
+      failures.add("%s at %s after %d visits: %s".formatted(name, endpoint, visits.get(), e));
+    }
+  }
+
+  /// Returns false if the cluster did not process a request in time.
+  private boolean visit(String name, String endpoint, ChannelCredentials used)
+      throws InterruptedException {
+    ManagedChannel channel = Grpc.newChannelBuilder(endpoint, used).disableRetry().build();
+    try {
+      KVGrpc.KVBlockingStub kv =
+          KVGrpc.newBlockingStub(channel).withDeadlineAfter(CALL_SECONDS, TimeUnit.SECONDS);
+      ByteString key = ByteString.copyFromUtf8(name);
+      ByteString value = ByteString.copyFromUtf8(Integer.toString(visits.incrementAndGet()));
+      var _ = kv.put(PutRequest.newBuilder().setKey(key).setValue(value).build());
+      ByteString read =
+          kv.range(RangeRequest.newBuilder().setKey(key).build()).getKvs(0).getValue();
+      if (!read.equals(value)) {
+        failures.add("%s wrote %s and read %s".formatted(name, value, read));
+      }
+      return true;
+    } catch (StatusRuntimeException e) {
+      if (String.valueOf(e.getStatus().getDescription()).startsWith("etcdserver: ")) {
+        return false;
+      }
+      throw e;
+    } finally {
+      boolean _ = channel.shutdownNow().awaitTermination(CALL_SECONDS, TimeUnit.SECONDS);
+    }
+  }
+
+  /// Gives the clients other certificates. Returns when nobody uses the previous ones any more.
+  void present(ChannelCredentials next) throws InterruptedException {
+    credentials = next;
+    long deadlineNanos = System.nanoTime() + PATIENCE.toNanos();
+    while (lastUsed.size() < threads.size()
+        || lastUsed.values().stream().anyMatch(used -> !used.equals(next))) {
+      assertThat(failures).isEmpty();
+      assertThat(System.nanoTime()).as("clients go on").isLessThan(deadlineNanos);
+      TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS);
+    }
+  }
+
+  /// Ends the clients, and returns a summary. Fails if there was any failure.
+  String finish() throws InterruptedException {
+    isStopped = true;
+    for (Thread thread : threads) {
+      thread.join();
+    }
+    assertThat(failures).isEmpty();
+    return "%d connections, %d requests repeated".formatted(visits.get(), repeated.get());
+  }
+
+  @Override
+  public void close() {
+    isStopped = true;
+  }
+}

@@ -1,0 +1,215 @@
+package io.kvorum.e2e.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kvorum.client.Client;
+import io.kvorum.client.ClientException;
+import io.kvorum.client.Get;
+import io.kvorum.client.KeepAlive;
+import io.kvorum.client.Put;
+import io.kvorum.client.WatchListener;
+import io.kvorum.client.WatchSpec;
+import io.kvorum.proto.mvcc.Event;
+import io.kvorum.proto.mvcc.KeyValue;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.LongStream;
+
+/// Clients that keep working while members stop and start: writers that write each key once and
+/// read keys of other writers, a watch of everything they write, and a lease that is kept alive. A
+/// request counts as failed only if the client has given up after all its attempts.
+///
+/// Nobody else may write to the cluster, because the checks expect that every revision belongs to
+/// one of the writers.
+final class SteadyLoad implements AutoCloseable {
+  private static final String PREFIX = "load/";
+  private static final String LEASED = "leased";
+  private static final int WRITERS_PER_CLIENT = 3;
+  private static final int PAUSE_MILLIS = 20;
+  private static final int SOME_WRITES = 100;
+  private static final Duration TTL = Duration.ofSeconds(15);
+  static final Duration PATIENCE = Duration.ofMinutes(2);
+
+  private final List<Client> clients;
+  private final List<CompletableFuture<Void>> writers = new ArrayList<>();
+  private final Map<String, Long> acknowledged = new ConcurrentHashMap<>();
+  private final Queue<Long> writtenNanos = new ConcurrentLinkedQueue<>();
+  private final AtomicLong reads = new AtomicLong();
+  private final Queue<String> failures = new ConcurrentLinkedQueue<>();
+  private final List<KeyValue> seen = Collections.synchronizedList(new ArrayList<>());
+  private final long firstRevision;
+  private final long lease;
+  private final KeepAlive kept;
+  private volatile boolean stopping;
+
+  private SteadyLoad(List<Client> clients) {
+    this.clients = List.copyOf(clients);
+    Client granter = clients.getFirst();
+    lease = granter.lease().grant(TTL).join().getID();
+    kept = granter.lease().keepAlive(lease, TTL);
+    firstRevision =
+        granter.kv().put(Put.of(LEASED, "v").lease(lease)).join().getHeader().getRevision() + 1;
+    var _ = granter.watch().watch(WatchSpec.prefix(PREFIX).from(firstRevision), new Listener());
+  }
+
+  /// Starts the load. Each client prefers another one of the endpoints. The watch and the lease use
+  /// the first one.
+  static SteadyLoad start(List<String> endpoints) {
+    List<Client> clients = new ArrayList<>();
+    for (int first = 0; first < endpoints.size(); first++) {
+      List<String> order = new ArrayList<>(endpoints);
+      Collections.rotate(order, -first);
+      clients.add(Client.builder(order.toArray(String[]::new)).callTimeout(PATIENCE).build());
+    }
+    return with(clients);
+  }
+
+  /// Starts the load with these clients, and closes them at its end.
+  static SteadyLoad with(List<Client> clients) {
+    SteadyLoad load = new SteadyLoad(clients);
+    for (int i = 0; i < load.clients.size() * WRITERS_PER_CLIENT; i++) {
+      int writer = i;
+      CompletableFuture<Void> done = new CompletableFuture<>();
+      load.writers.add(done);
+      Thread.ofPlatform().name("writer-" + i).daemon(true).start(() -> load.write(writer, done));
+    }
+    return load;
+  }
+
+  private void write(int writer, CompletableFuture<Void> done) {
+    Client own = clients.get(writer % clients.size());
+    Client other = clients.get((writer + 1) % clients.size());
+    try {
+      for (int number = 0; !stopping; number++) {
+        String key = PREFIX + writer + "/" + number;
+        long revision = own.kv().put(key, "v" + number).join().getHeader().getRevision();
+        writtenNanos.add(System.nanoTime());
+        acknowledged.put(key, revision);
+        read(other, key, revision);
+        TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS);
+      }
+      done.complete(null);
+    } catch (CompletionException | InterruptedException e) {
+      failures.add("writer %d after %d reads: %s".formatted(writer, reads.get(), said(e)));
+      done.completeExceptionally(e);
+    }
+  }
+
+  private void read(Client client, String key, long revision) {
+    List<KeyValue> pairs = client.kv().get(key).join().getKvsList();
+    if (pairs.size() != 1 || pairs.getFirst().getModRevision() != revision) {
+      failures.add("%s was written at %d, and read as %s".formatted(key, revision, pairs));
+    }
+    reads.incrementAndGet();
+  }
+
+  private static String said(Exception failure) {
+    return failure.getCause() instanceof ClientException known
+        ? known.outcome() + " " + known.code() + " " + known.getMessage()
+        : failure.toString();
+  }
+
+  /// Waits until the writers together have got some more writes acknowledged.
+  void awaitMoreWrites() throws InterruptedException {
+    int wanted = acknowledged.size() + SOME_WRITES;
+    long deadlineNanos = System.nanoTime() + PATIENCE.toNanos();
+    while (acknowledged.size() < wanted) {
+      assertThat(failures).isEmpty();
+      assertThat(System.nanoTime()).as("writes go on").isLessThan(deadlineNanos);
+      TimeUnit.MILLISECONDS.sleep(10);
+    }
+  }
+
+  /// The longest time without an acknowledged write, among the pauses that ended after `nanos`.
+  Duration longestSilenceSince(long nanos) {
+    long longest = 0;
+    long before = nanos;
+    for (long written : writtenNanos.stream().sorted().toList()) {
+      if (written > nanos) {
+        longest = Math.max(longest, written - before);
+      }
+      before = Math.max(before, written);
+    }
+    return Duration.ofNanos(longest);
+  }
+
+  /// Ends the load and checks its results.
+  void finish() throws Exception {
+    long renewals = kept.renewals();
+    stopping = true;
+    for (CompletableFuture<Void> writer : writers) {
+      writer.get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
+    }
+    assertThat(failures).isEmpty();
+    Client reader = clients.getLast();
+    List<KeyValue> written =
+        reader.kv().get(Get.prefix(PREFIX)).join().getKvsList().stream()
+            .sorted(Comparator.comparingLong(KeyValue::getModRevision))
+            .toList();
+    assertThat(written)
+        .extracting(KeyValue::getModRevision)
+        .containsExactlyElementsOf(
+            LongStream.range(firstRevision, firstRevision + written.size()).boxed().toList());
+    assertThat(acknowledged).hasSize(written.size());
+    assertThat(written)
+        .allSatisfy(
+            pair ->
+                assertThat(acknowledged.get(pair.getKey().toStringUtf8()))
+                    .isEqualTo(pair.getModRevision()));
+    awaitEvents(written.size());
+    assertThat(List.copyOf(seen)).isEqualTo(written);
+    awaitRenewalAfter(renewals);
+    assertThat(kept.lost()).isNotDone();
+    assertThat(reader.lease().timeToLive(lease).join().getTTL()).isPositive();
+    assertThat(reader.kv().get(LEASED).join().getCount()).isEqualTo(1);
+    System.out.printf(
+        "%d writes, %d reads, %d events, %d renewals, no failure%n",
+        written.size(), reads.get(), seen.size(), kept.renewals());
+  }
+
+  /// Shows that keep-alives still work, even if the test took less than the TTL.
+  private void awaitRenewalAfter(long renewals) throws InterruptedException {
+    long deadlineNanos = System.nanoTime() + PATIENCE.toNanos();
+    while (kept.renewals() == renewals) {
+      assertThat(kept.lost()).isNotDone();
+      assertThat(System.nanoTime()).as("the lease is renewed").isLessThan(deadlineNanos);
+      TimeUnit.MILLISECONDS.sleep(10);
+    }
+  }
+
+  private void awaitEvents(int count) throws InterruptedException {
+    long deadlineNanos = System.nanoTime() + PATIENCE.toNanos();
+    while (seen.size() < count && failures.isEmpty() && System.nanoTime() < deadlineNanos) {
+      TimeUnit.MILLISECONDS.sleep(10);
+    }
+  }
+
+  @Override
+  public void close() {
+    stopping = true;
+    clients.forEach(Client::close);
+  }
+
+  private final class Listener implements WatchListener {
+    @Override
+    public void onEvents(List<Event> events) {
+      events.forEach(event -> seen.add(event.getKv()));
+    }
+
+    @Override
+    public void onError(ClientException reason) {
+      failures.add("the watch ended: " + reason);
+    }
+  }
+}

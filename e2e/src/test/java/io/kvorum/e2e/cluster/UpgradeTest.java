@@ -1,0 +1,179 @@
+package io.kvorum.e2e.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import io.kvorum.e2e.ServerKind;
+import io.kvorum.e2e.cluster.PlainCluster.Member;
+import io.kvorum.e2e.cluster.PlainCluster.Place;
+import io.kvorum.proto.etcd.AuthEnableRequest;
+import io.kvorum.proto.etcd.AuthGrpc;
+import io.kvorum.proto.etcd.AuthUserAddRequest;
+import io.kvorum.proto.etcd.AuthUserGrantRoleRequest;
+import io.kvorum.proto.etcd.AuthenticateRequest;
+import io.kvorum.proto.etcd.RangeRequest;
+import io.kvorum.proto.mvcc.KeyValue;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import javax.tools.ToolProvider;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Feature levels in a cluster of processes (decision 13). The "next version" is this build with
+/// one more level.
+class UpgradeTest {
+  private static final int SIGTERM_STATUS = 143;
+  private static final Duration ENOUGH = Duration.ofMinutes(2);
+
+  private static final int NEXT_LEVEL = 2;
+
+  /// Makes the leader compare the members' data all the time. So the old and the new program must
+  /// compute the same hashes.
+  private static final String CHECKS = "--corrupt-check-time=500ms";
+
+  private static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
+  private static final Pattern LEVEL =
+      Pattern.compile("^kvorum_cluster_feature_level (\\d+)", Pattern.MULTILINE);
+
+  @TempDir Path directory;
+
+  private List<String> nextVersion;
+
+  @BeforeEach
+  void buildNextVersion() throws IOException {
+    Path original =
+        Path.of(System.getProperty("kvorum.root", "."))
+            .resolve("kvserver/src/main/java/io/kvorum/server/command/FeatureLevel.java");
+    Path patch = Files.createDirectory(directory.resolve("patch"));
+    Path source = patch.resolve(original.getFileName());
+    Files.writeString(
+        source,
+        Files.readString(original)
+            .replaceFirst("int NEWEST = \\w+;", "int NEWEST = " + NEXT_LEVEL + ";"));
+    nextVersion = ServerKind.patchedKvorum(patch);
+    String classPath = nextVersion.get(nextVersion.indexOf("-cp") + 1);
+    String[] arguments = {
+      "-proc:none", "-cp", classPath, "-d", patch.toString(), source.toString()
+    };
+    assertThat(ToolProvider.getSystemJavaCompiler().run(null, null, null, arguments)).isZero();
+  }
+
+  @Test
+  void membersReplacedOneByOneUnderLoad_noCallFails_levelRisesAfterTheLast() throws Exception {
+    try (PlainCluster cluster = PlainCluster.start(directory, CHECKS)) {
+      List<Member> order = new ArrayList<>(cluster.followers());
+      order.add(cluster.leader());
+      upgradeUnderLoad(order);
+    }
+  }
+
+  @Test
+  void newCluster_oneMemberNeverStarts_hasItsProgramsLevelAndAuthentication() throws Exception {
+    List<Place> places =
+        List.of(Place.of(directory, "n0"), Place.of(directory, "n1"), Place.of(directory, "n2"));
+    String initialCluster = PlainCluster.founders(places);
+    try (Member first =
+            new Member(places.get(0), places.get(0).spawn(nextVersion, initialCluster));
+        Member second =
+            new Member(places.get(1), places.get(1).spawn(nextVersion, initialCluster))) {
+      first.process().awaitHealthy();
+      second.process().awaitHealthy();
+      var auth = AuthGrpc.newBlockingStub(first.kv().getChannel());
+
+      var _ =
+          auth.userAdd(AuthUserAddRequest.newBuilder().setName("root").setPassword("x").build());
+      var _ =
+          auth.userGrantRole(
+              AuthUserGrantRoleRequest.newBuilder().setUser("root").setRole("root").build());
+      var _ = auth.authEnable(AuthEnableRequest.getDefaultInstance());
+
+      AuthenticateRequest root =
+          AuthenticateRequest.newBuilder().setName("root").setPassword("x").build();
+      assertThat(auth.authenticate(root).getToken()).isNotEmpty();
+      assertThat(level(first)).isEqualTo(NEXT_LEVEL);
+    }
+  }
+
+  /// Replaces the members in this order. The streams of the load begin at the second member, and
+  /// continue at the first, which has been replaced by then.
+  private void upgradeUnderLoad(List<Member> order) throws Exception {
+    List<String> endpoints = Stream.of(1, 0, 2).map(order::get).map(Member::endpoint).toList();
+    try (SteadyLoad load = SteadyLoad.start(endpoints)) {
+      load.awaitMoreWrites();
+
+      replace(order.getFirst());
+      load.awaitMoreWrites();
+      assertThat(order.getLast().leads()).as("the new member follows an older one").isTrue();
+      assertMixed(order);
+
+      order.getFirst().takeLeadership(order);
+      load.awaitMoreWrites();
+      assertMixed(order);
+
+      replace(order.get(1));
+      load.awaitMoreWrites();
+      assertThat(order.getFirst().leads()).as("older members follow a new one").isTrue();
+      assertMixed(order);
+
+      replace(order.getLast());
+      load.awaitMoreWrites();
+      for (Member member : order) {
+        awaitLevel(member, NEXT_LEVEL);
+      }
+      load.finish();
+      KeyHash.assertEqualOn(order);
+      assertThat(order.getFirst().status().getErrorsList()).as("alarms").isEmpty();
+    }
+  }
+
+  private void replace(Member member) throws Exception {
+    assertThat(member.process().terminate()).isEqualTo(SIGTERM_STATUS);
+    member.startAs(nextVersion, CHECKS);
+    member.process().awaitHealthy();
+  }
+
+  private static void assertMixed(List<Member> order) throws Exception {
+    assertSameKeys(order);
+    assertThat(level(order.getFirst())).isEqualTo(NEXT_LEVEL - 1);
+  }
+
+  private static void assertSameKeys(List<Member> members) {
+    RangeRequest everything =
+        RangeRequest.newBuilder()
+            .setKey(ZERO)
+            .setRangeEnd(ZERO)
+            .setRevision(members.getFirst().status().getHeader().getRevision())
+            .build();
+    List<KeyValue> expected = members.getFirst().kv().range(everything).getKvsList();
+    assertThat(expected).isNotEmpty();
+    for (Member member : members) {
+      assertThat(member.kv().range(everything).getKvsList())
+          .as(member.place().name())
+          .isEqualTo(expected);
+    }
+  }
+
+  private static void awaitLevel(Member member, int wanted) throws Exception {
+    long deadlineNanos = System.nanoTime() + ENOUGH.toNanos();
+    while (level(member) != wanted) {
+      assertThat(System.nanoTime()).as("the level rises").isLessThan(deadlineNanos);
+      TimeUnit.MILLISECONDS.sleep(50);
+    }
+  }
+
+  /// The feature level of the cluster as the member reports it.
+  private static int level(Member member) throws Exception {
+    Matcher found = LEVEL.matcher(member.page("/metrics"));
+    assertThat(found.find()).isTrue();
+    return Integer.parseInt(found.group(1));
+  }
+}

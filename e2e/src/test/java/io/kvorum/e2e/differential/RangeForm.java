@@ -1,0 +1,67 @@
+package io.kvorum.e2e.differential;
+
+import com.google.protobuf.ByteString;
+import io.kvorum.proto.etcd.RangeRequest;
+import io.kvorum.proto.etcd.RangeRequest.SortTarget;
+import io.kvorum.proto.etcd.RangeResponse;
+import io.kvorum.proto.mvcc.KeyValue;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+
+/// Normalizes the answer to a Range where the API allows several answers. Pairs that are equal in
+/// the sort order may come in any order. If the limit cuts off some of them, it may be any of them
+/// (spec/api.md §3.1).
+final class RangeForm {
+  private static final Comparator<KeyValue> BY_KEY =
+      Comparator.comparing(KeyValue::getKey, ByteString.unsignedLexicographicalComparator());
+
+  private RangeForm() {}
+
+  static RangeResponse of(RangeRequest request, RangeResponse response) {
+    List<KeyValue> form = new ArrayList<>();
+    int from = 0;
+    while (from < response.getKvsCount()) {
+      int to = endOfTies(request, response, from);
+      List<KeyValue> ties = new ArrayList<>(response.getKvsList().subList(from, to));
+      boolean isCut = to == response.getKvsCount() && response.getMore();
+      if (isCut && !isByKey(request)) {
+        ties.replaceAll(pair -> onlySortedField(request, pair));
+      }
+      ties.sort(BY_KEY);
+      form.addAll(ties);
+      from = to;
+    }
+    if (request.getKeysOnly()) {
+      form.replaceAll(pair -> pair.toBuilder().clearLease().build());
+    }
+    return response.toBuilder().clearKvs().addAllKvs(form).build();
+  }
+
+  private static int endOfTies(RangeRequest request, RangeResponse response, int from) {
+    KeyValue first = onlySortedField(request, response.getKvs(from));
+    int to = from + 1;
+    while (to < response.getKvsCount()
+        && onlySortedField(request, response.getKvs(to)).equals(first)) {
+      to++;
+    }
+    return to;
+  }
+
+  private static boolean isByKey(RangeRequest request) {
+    return request.getSortTarget() == SortTarget.KEY;
+  }
+
+  /// Returns the pair with only the field by which the answer is sorted. If keys_only removes the
+  /// values, all pairs are equal in a sort by value.
+  private static KeyValue onlySortedField(RangeRequest request, KeyValue pair) {
+    KeyValue.Builder sorted = KeyValue.newBuilder();
+    return switch (request.getSortTarget()) {
+      case KEY, UNRECOGNIZED -> sorted.setKey(pair.getKey()).build();
+      case VERSION -> sorted.setVersion(pair.getVersion()).build();
+      case CREATE -> sorted.setCreateRevision(pair.getCreateRevision()).build();
+      case MOD -> sorted.setModRevision(pair.getModRevision()).build();
+      case VALUE -> sorted.setValue(pair.getValue()).build();
+    };
+  }
+}

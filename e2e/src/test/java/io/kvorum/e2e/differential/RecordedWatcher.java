@@ -1,0 +1,149 @@
+package io.kvorum.e2e.differential;
+
+import io.kvorum.proto.etcd.WatchResponse;
+import io.kvorum.proto.mvcc.Event;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/// Everything that one watcher of one server received. Its events are merged into one list, and
+/// every violation of the rules for streams is recorded (spec/api.md §3.3 Events).
+///
+/// Guarded by the lock of its [WatchLog].
+final class RecordedWatcher {
+  /// The sum of `--max-request-bytes` and 512 KiB (spec/api.md §3.3 Fragment).
+  private static final int LARGEST_FRAGMENT_BYTES = 2 << 20;
+
+  private final Command.WatchCreate command;
+  private final WatchedRange range;
+  private final List<Event> events = new ArrayList<>();
+  private final List<String> breaches = new ArrayList<>();
+  private Optional<WatchResponse> ended = Optional.empty();
+  private long lastRevision;
+  private boolean inFragments;
+  private int fragments;
+
+  private int expectedEvents;
+  private int ledgerPosition;
+  private int comparedEvents;
+
+  RecordedWatcher(Command.WatchCreate command, WatchResponse created) {
+    this.command = command;
+    this.range = WatchedRange.of(command.request(), created.getHeader().getRevision());
+  }
+
+  Command.WatchCreate command() {
+    return command;
+  }
+
+  List<Event> events() {
+    return events;
+  }
+
+  List<String> breaches() {
+    return breaches;
+  }
+
+  /// The response that ended the watcher because its start revision was compacted.
+  Optional<WatchResponse> ended() {
+    return ended;
+  }
+
+  /// How many responses were fragments that another one followed.
+  int fragments() {
+    return fragments;
+  }
+
+  /// Records a response with events.
+  void events(WatchResponse response) {
+    if (response.getEventsCount() == 0) {
+      breaches.add("response without events: " + response);
+    }
+    long before = lastRevision;
+    for (Event event : response.getEventsList()) {
+      long revision = event.getKv().getModRevision();
+      if (revision < lastRevision) {
+        breaches.add("revision " + revision + " after " + lastRevision);
+      }
+      if (event.hasPrevKv() && !command.request().getPrevKv()) {
+        breaches.add("a previous pair that was not asked for at revision " + revision);
+      }
+      lastRevision = revision;
+      if (!isOfCompactedStart(event)) {
+        events.add(event);
+      }
+    }
+    if (!inFragments
+        && before != 0
+        && response.getEventsCount() > 0
+        && response.getEvents(0).getKv().getModRevision() == before) {
+      breaches.add("revision " + before + " split over responses");
+    }
+    if (response.getHeader().getRevision() < lastRevision) {
+      breaches.add("header older than the events of revision " + lastRevision);
+    }
+    if (response.getFragment() && !command.request().getFragment()) {
+      breaches.add("a fragment that was not asked for");
+    }
+    if (response.getFragment()) {
+      fragments++;
+    }
+    if (command.request().getFragment()
+        && response.getEventsCount() > 1
+        && response.getSerializedSize() >= LARGEST_FRAGMENT_BYTES) {
+      breaches.add("a fragment of " + response.getSerializedSize() + " bytes");
+    }
+    inFragments = response.getFragment();
+  }
+
+  /// Whether the event belongs to the compacted revision itself. Such events are available until
+  /// the server deletes that history, which it may do at any time after the compaction. So neither
+  /// server has to send them to a later watcher.
+  private boolean isOfCompactedStart(Event event) {
+    return event.getKv().getModRevision() == command.compactedRevision();
+  }
+
+  void ended(WatchResponse response) {
+    if (ended.isPresent()) {
+      breaches.add("ended twice: " + response);
+    }
+    ended = Optional.of(response);
+  }
+
+  boolean mustEnd() {
+    long start = command.request().getStartRevision();
+    return start > 0 && start < command.compactedRevision();
+  }
+
+  /// Reads the new part of the ledger, and counts the events that the watcher must receive.
+  void expectFrom(List<Event> ledger) {
+    while (ledgerPosition < ledger.size()) {
+      Event event = ledger.get(ledgerPosition++);
+      if (!mustEnd() && range.covers(event) && !isOfCompactedStart(event)) {
+        expectedEvents++;
+      }
+    }
+  }
+
+  boolean isSettled() {
+    return events.size() >= expectedEvents && (!mustEnd() || ended.isPresent());
+  }
+
+  String progress() {
+    return events.size()
+        + " of "
+        + expectedEvents
+        + " events"
+        + (mustEnd() ? ", must end as compacted" : "")
+        + (ended.isPresent() ? ", ended" : "")
+        + ": "
+        + command.line();
+  }
+
+  /// The events that were received since the last call.
+  List<Event> takeNewEvents() {
+    List<Event> fresh = List.copyOf(events.subList(comparedEvents, events.size()));
+    comparedEvents = events.size();
+    return fresh;
+  }
+}

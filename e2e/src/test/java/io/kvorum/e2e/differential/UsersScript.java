@@ -1,0 +1,405 @@
+package io.kvorum.e2e.differential;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Message;
+import io.grpc.MethodDescriptor;
+import io.kvorum.proto.auth.UserAddOptions;
+import io.kvorum.proto.etcd.AlarmRequest;
+import io.kvorum.proto.etcd.AlarmRequest.AlarmAction;
+import io.kvorum.proto.etcd.AlarmType;
+import io.kvorum.proto.etcd.AuthDisableRequest;
+import io.kvorum.proto.etcd.AuthEnableRequest;
+import io.kvorum.proto.etcd.AuthGrpc;
+import io.kvorum.proto.etcd.AuthRoleAddRequest;
+import io.kvorum.proto.etcd.AuthRoleDeleteRequest;
+import io.kvorum.proto.etcd.AuthRoleGetRequest;
+import io.kvorum.proto.etcd.AuthRoleGrantPermissionRequest;
+import io.kvorum.proto.etcd.AuthRoleListRequest;
+import io.kvorum.proto.etcd.AuthRoleRevokePermissionRequest;
+import io.kvorum.proto.etcd.AuthStatusRequest;
+import io.kvorum.proto.etcd.AuthUserAddRequest;
+import io.kvorum.proto.etcd.AuthUserChangePasswordRequest;
+import io.kvorum.proto.etcd.AuthUserDeleteRequest;
+import io.kvorum.proto.etcd.AuthUserGetRequest;
+import io.kvorum.proto.etcd.AuthUserGrantRoleRequest;
+import io.kvorum.proto.etcd.AuthUserListRequest;
+import io.kvorum.proto.etcd.AuthUserRevokeRoleRequest;
+import io.kvorum.proto.etcd.AuthenticateRequest;
+import io.kvorum.proto.etcd.ClusterGrpc;
+import io.kvorum.proto.etcd.CompactionRequest;
+import io.kvorum.proto.etcd.Compare;
+import io.kvorum.proto.etcd.DefragmentRequest;
+import io.kvorum.proto.etcd.DeleteRangeRequest;
+import io.kvorum.proto.etcd.HashKVRequest;
+import io.kvorum.proto.etcd.HashRequest;
+import io.kvorum.proto.etcd.KVGrpc;
+import io.kvorum.proto.etcd.LeaseGrantRequest;
+import io.kvorum.proto.etcd.LeaseGrpc;
+import io.kvorum.proto.etcd.LeaseKeepAliveRequest;
+import io.kvorum.proto.etcd.LeaseLeasesRequest;
+import io.kvorum.proto.etcd.LeaseRevokeRequest;
+import io.kvorum.proto.etcd.LeaseTimeToLiveRequest;
+import io.kvorum.proto.etcd.MaintenanceGrpc;
+import io.kvorum.proto.etcd.MemberListRequest;
+import io.kvorum.proto.etcd.MemberPromoteRequest;
+import io.kvorum.proto.etcd.MemberRemoveRequest;
+import io.kvorum.proto.etcd.MoveLeaderRequest;
+import io.kvorum.proto.etcd.PutRequest;
+import io.kvorum.proto.etcd.RangeRequest;
+import io.kvorum.proto.etcd.RequestOp;
+import io.kvorum.proto.etcd.StatusRequest;
+import io.kvorum.proto.etcd.TxnRequest;
+import io.kvorum.proto.etcd.WatchCreateRequest;
+import io.kvorum.proto.etcd.WatchGrpc;
+import io.kvorum.proto.etcd.WatchRequest;
+import java.util.List;
+
+/// Creates random requests of several users, and changes of what these may do (spec/api.md §3.7).
+/// Some requests have faults, so that there are several reasons to refuse them.
+///
+/// A key always has the same range in permissions, because etcd may store a permission twice if
+/// there is another for the same key. No range that is read ends before it begins: whether etcd
+/// allows that depends on the shape of a search tree.
+final class UsersScript {
+  /// The password of every user. `wrong` is tried as well.
+  static final String PASSWORD = "letmein";
+
+  /// The callers. The empty name stands for nobody.
+  private static final List<String> CALLERS = List.of("root", "root", "alice", "alice", "bob", "");
+
+  private static final List<String> NAMES = List.of("alice", "alice", "bob", "carol", "root", "");
+  private static final List<String> ROLES = List.of("one", "one", "two", "three", "root", "");
+  private static final List<String> KEYS = List.of("a", "b", "c", "d", "e", "f");
+  private static final List<String> ENDS = List.of("", "c", "e", "", "\0", "a");
+
+  /// One in so many requests has a certain fault.
+  private static final int FAULTY = 20;
+
+  private static final long UNKNOWN_MEMBER = 99;
+  private static final long FUTURE = 1_000_000;
+
+  /// After so many requests, access control is turned on again, in case somebody has turned it off.
+  private static final int ROUND = 50;
+
+  private final Dice dice;
+  private int requests;
+
+  UsersScript(Dice dice) {
+    this.dice = dice;
+  }
+
+  /// A request and who makes it.
+  record Step(String caller, MethodDescriptor<?, ?> method, Message request) {}
+
+  /// The requests that turn access control on.
+  static List<Step> toTurnOn() {
+    return List.of(
+        new Step("", AuthGrpc.getUserAddMethod(), user("root")),
+        new Step(
+            "",
+            AuthGrpc.getUserGrantRoleMethod(),
+            AuthUserGrantRoleRequest.newBuilder().setUser("root").setRole("root").build()),
+        new Step("", AuthGrpc.getAuthEnableMethod(), AuthEnableRequest.getDefaultInstance()));
+  }
+
+  static Step login(String name, String password) {
+    return new Step(
+        "",
+        AuthGrpc.getAuthenticateMethod(),
+        AuthenticateRequest.newBuilder().setName(name).setPassword(password).build());
+  }
+
+  private static AuthUserAddRequest user(String name) {
+    return AuthUserAddRequest.newBuilder().setName(name).setPassword(PASSWORD).build();
+  }
+
+  Step next() {
+    int inRound = requests++ % ROUND;
+    if (inRound < toTurnOn().size()) {
+      return toTurnOn().get(inRound);
+    }
+    int roll = dice.below(100);
+    String caller = dice.oneOf(CALLERS);
+    if (roll < 60) {
+      return ofKeys(caller);
+    }
+    if (roll < 65) {
+      return ofServer(caller);
+    }
+    return roll < 69
+        ? login(dice.oneOf(NAMES), dice.oneIn(3) ? PASSWORD : "wrong")
+        : ofUsers(dice.oneIn(4) ? caller : "root");
+  }
+
+  private Step ofKeys(String caller) {
+    ByteString key = bytes(dice.oneOf(KEYS));
+    long lease = dice.between(1, 4);
+    return switch (dice.below(15)) {
+      case 0, 1, 2 -> new Step(caller, KVGrpc.getPutMethod(), put());
+      case 3, 4 -> new Step(caller, KVGrpc.getRangeMethod(), range());
+      case 5 -> new Step(caller, KVGrpc.getDeleteRangeMethod(), delete());
+      case 6, 7 -> new Step(caller, KVGrpc.getTxnMethod(), txn(2));
+      case 8 ->
+          new Step(
+              caller,
+              LeaseGrpc.getLeaseGrantMethod(),
+              LeaseGrantRequest.newBuilder()
+                  .setID(lease)
+                  .setTTL(dice.oneIn(FAULTY) ? Long.MAX_VALUE : 9_000)
+                  .build());
+      case 9 ->
+          new Step(
+              caller,
+              LeaseGrpc.getLeaseRevokeMethod(),
+              LeaseRevokeRequest.newBuilder().setID(lease).build());
+      case 10 ->
+          new Step(
+              caller,
+              LeaseGrpc.getLeaseTimeToLiveMethod(),
+              LeaseTimeToLiveRequest.newBuilder().setID(lease).setKeys(dice.oneIn(2)).build());
+      case 11 -> new Step(caller, KVGrpc.getRangeStreamMethod(), range());
+      case 12 ->
+          new Step(
+              caller,
+              LeaseGrpc.getLeaseKeepAliveMethod(),
+              LeaseKeepAliveRequest.newBuilder().setID(lease).build());
+      case 13 ->
+          new Step(
+              caller,
+              WatchGrpc.getWatchMethod(),
+              WatchRequest.newBuilder()
+                  .setCreateRequest(
+                      WatchCreateRequest.newBuilder().setKey(key).setRangeEnd(endAfter(key)))
+                  .build());
+      default ->
+          new Step(
+              caller, LeaseGrpc.getLeaseLeasesMethod(), LeaseLeasesRequest.getDefaultInstance());
+    };
+  }
+
+  /// Requests that concern the whole server or cluster. None of them changes it, except for
+  /// compactions.
+  private Step ofServer(String caller) {
+    return switch (dice.below(10)) {
+      case 0 ->
+          new Step(
+              caller, ClusterGrpc.getMemberListMethod(), MemberListRequest.getDefaultInstance());
+      case 1 ->
+          new Step(
+              caller,
+              ClusterGrpc.getMemberRemoveMethod(),
+              MemberRemoveRequest.newBuilder().setID(UNKNOWN_MEMBER).build());
+      case 2 ->
+          new Step(
+              caller,
+              ClusterGrpc.getMemberPromoteMethod(),
+              MemberPromoteRequest.newBuilder().setID(UNKNOWN_MEMBER).build());
+      case 3 ->
+          new Step(caller, MaintenanceGrpc.getStatusMethod(), StatusRequest.getDefaultInstance());
+      case 4 ->
+          new Step(
+              caller,
+              MaintenanceGrpc.getAlarmMethod(),
+              AlarmRequest.newBuilder()
+                  .setAction(dice.oneIn(2) ? AlarmAction.GET : AlarmAction.DEACTIVATE)
+                  .setAlarm(AlarmType.NOSPACE)
+                  .build());
+      case 5 ->
+          new Step(
+              caller,
+              MaintenanceGrpc.getDefragmentMethod(),
+              DefragmentRequest.getDefaultInstance());
+      case 6 -> new Step(caller, MaintenanceGrpc.getHashMethod(), HashRequest.getDefaultInstance());
+      case 7 ->
+          new Step(
+              caller,
+              MaintenanceGrpc.getHashKVMethod(),
+              HashKVRequest.newBuilder().setRevision(dice.oneIn(3) ? FUTURE : 0).build());
+      case 8 ->
+          new Step(
+              caller,
+              MaintenanceGrpc.getMoveLeaderMethod(),
+              MoveLeaderRequest.newBuilder().setTargetID(UNKNOWN_MEMBER).build());
+      default ->
+          new Step(
+              caller,
+              KVGrpc.getCompactMethod(),
+              CompactionRequest.newBuilder()
+                  .setRevision(dice.oneIn(3) ? FUTURE : dice.below(200))
+                  .build());
+    };
+  }
+
+  private static ByteString bytes(String text) {
+    return ByteString.copyFromUtf8(text);
+  }
+
+  private ByteString key() {
+    return bytes(dice.oneIn(FAULTY) ? "" : dice.oneOf(KEYS));
+  }
+
+  private PutRequest put() {
+    return PutRequest.newBuilder()
+        .setKey(key())
+        .setValue(bytes(dice.oneIn(3) ? "" : "v" + dice.below(100)))
+        .setLease(dice.oneIn(3) ? 1 + dice.below(3) : 0)
+        .setPrevKv(dice.oneIn(3))
+        .setIgnoreValue(dice.oneIn(FAULTY))
+        .setIgnoreLease(dice.oneIn(FAULTY))
+        .build();
+  }
+
+  private ByteString endAfter(ByteString key) {
+    ByteString end = bytes(dice.oneOf(ENDS));
+    boolean isOpen = end.equals(Keys.ZERO);
+    return isOpen || ByteString.unsignedLexicographicalComparator().compare(key, end) < 0
+        ? end
+        : ByteString.EMPTY;
+  }
+
+  private RangeRequest range() {
+    ByteString key = key();
+    return RangeRequest.newBuilder()
+        .setKey(key)
+        .setRangeEnd(endAfter(key))
+        .setSerializable(dice.oneIn(2))
+        .setRevision(dice.oneIn(FAULTY) ? FUTURE : 0)
+        .build();
+  }
+
+  /// Deletes no range without an end: together with a put, that may crash etcd.
+  private DeleteRangeRequest delete() {
+    ByteString key = key();
+    ByteString end = endAfter(key);
+    return DeleteRangeRequest.newBuilder()
+        .setKey(key)
+        .setRangeEnd(end.equals(Keys.ZERO) ? ByteString.EMPTY : end)
+        .setPrevKv(dice.oneIn(3))
+        .build();
+  }
+
+  private TxnRequest txn(int depth) {
+    TxnRequest.Builder txn = TxnRequest.newBuilder();
+    if (dice.oneIn(2)) {
+      ByteString key = key();
+      txn.addCompare(Compare.newBuilder().setKey(key).setRangeEnd(endAfter(key)));
+    }
+    for (int more = dice.below(3); more > 0; more--) {
+      txn.addSuccess(operation(depth));
+    }
+    for (int more = dice.below(3); more > 0; more--) {
+      txn.addFailure(operation(depth));
+    }
+    return txn.build();
+  }
+
+  private RequestOp operation(int depth) {
+    if (depth > 0 && dice.oneIn(3)) {
+      return RequestOp.newBuilder().setRequestTxn(txn(depth - 1)).build();
+    }
+    return switch (dice.below(3)) {
+      case 0 -> RequestOp.newBuilder().setRequestPut(put()).build();
+      case 1 -> RequestOp.newBuilder().setRequestDeleteRange(delete()).build();
+      default -> RequestOp.newBuilder().setRequestRange(range()).build();
+    };
+  }
+
+  private Step ofUsers(String caller) {
+    String name = dice.oneOf(NAMES);
+    String role = dice.oneOf(ROLES);
+    return switch (dice.below(40)) {
+      case 0, 1, 2 ->
+          new Step(
+              caller,
+              AuthGrpc.getUserAddMethod(),
+              user(name).toBuilder()
+                  .setOptions(UserAddOptions.newBuilder().setNoPassword(dice.oneIn(4)))
+                  .build());
+      case 3 ->
+          new Step(
+              caller,
+              AuthGrpc.getUserDeleteMethod(),
+              AuthUserDeleteRequest.newBuilder().setName(name).build());
+      case 4 ->
+          new Step(
+              caller,
+              AuthGrpc.getUserChangePasswordMethod(),
+              AuthUserChangePasswordRequest.newBuilder()
+                  .setName(name)
+                  .setPassword(PASSWORD)
+                  .build());
+      case 5, 6, 7, 8, 9, 10 ->
+          new Step(
+              caller,
+              AuthGrpc.getUserGrantRoleMethod(),
+              AuthUserGrantRoleRequest.newBuilder().setUser(name).setRole(role).build());
+      case 11, 12 ->
+          new Step(
+              caller,
+              AuthGrpc.getUserRevokeRoleMethod(),
+              AuthUserRevokeRoleRequest.newBuilder().setName(name).setRole(role).build());
+      case 13, 14, 15, 16 ->
+          new Step(
+              caller,
+              AuthGrpc.getRoleAddMethod(),
+              AuthRoleAddRequest.newBuilder().setName(role).build());
+      case 17 ->
+          new Step(
+              caller,
+              AuthGrpc.getRoleDeleteMethod(),
+              AuthRoleDeleteRequest.newBuilder().setRole(role).build());
+      case 18, 19, 20, 21, 22, 23, 24, 25 -> grantPermission(caller, role);
+      case 26, 27 -> revokePermission(caller, role);
+      case 28 ->
+          new Step(caller, AuthGrpc.getAuthEnableMethod(), AuthEnableRequest.getDefaultInstance());
+      case 29 ->
+          dice.oneIn(4)
+              ? new Step(
+                  caller, AuthGrpc.getAuthDisableMethod(), AuthDisableRequest.getDefaultInstance())
+              : new Step(
+                  caller, AuthGrpc.getAuthStatusMethod(), AuthStatusRequest.getDefaultInstance());
+      case 30, 31 ->
+          new Step(caller, AuthGrpc.getAuthStatusMethod(), AuthStatusRequest.getDefaultInstance());
+      case 32, 33 ->
+          new Step(
+              caller,
+              AuthGrpc.getUserGetMethod(),
+              AuthUserGetRequest.newBuilder().setName(name).build());
+      case 34, 35 ->
+          new Step(caller, AuthGrpc.getUserListMethod(), AuthUserListRequest.getDefaultInstance());
+      case 36, 37 ->
+          new Step(
+              caller,
+              AuthGrpc.getRoleGetMethod(),
+              AuthRoleGetRequest.newBuilder().setRole(role).build());
+      default ->
+          new Step(caller, AuthGrpc.getRoleListMethod(), AuthRoleListRequest.getDefaultInstance());
+    };
+  }
+
+  private Step grantPermission(String caller, String role) {
+    int key = dice.below(KEYS.size());
+    AuthRoleGrantPermissionRequest.Builder grant =
+        AuthRoleGrantPermissionRequest.newBuilder().setName(role);
+    if (!dice.oneIn(FAULTY)) {
+      grant
+          .getPermBuilder()
+          .setPermTypeValue(dice.below(3))
+          .setKey(bytes(KEYS.get(key)))
+          .setRangeEnd(bytes(ENDS.get(key)));
+    }
+    return new Step(caller, AuthGrpc.getRoleGrantPermissionMethod(), grant.build());
+  }
+
+  private Step revokePermission(String caller, String role) {
+    int key = dice.below(KEYS.size());
+    return new Step(
+        caller,
+        AuthGrpc.getRoleRevokePermissionMethod(),
+        AuthRoleRevokePermissionRequest.newBuilder()
+            .setRole(role)
+            .setKey(bytes(KEYS.get(key)))
+            .setRangeEnd(bytes(ENDS.get(key)))
+            .build());
+  }
+}

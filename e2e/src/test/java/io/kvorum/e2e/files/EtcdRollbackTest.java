@@ -1,0 +1,97 @@
+package io.kvorum.e2e.files;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.kvorum.client.Client;
+import io.kvorum.e2e.EtcdPrograms;
+import io.kvorum.e2e.ServerKind;
+import io.kvorum.e2e.ServerProcess;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Starts etcd on the directories of a member, as the rollback of an image does (decision 41).
+@Timeout(300)
+class EtcdRollbackTest {
+  @TempDir private Path directory;
+
+  @BeforeEach
+  void requireEtcd() {
+    assumeTrue(EtcdPrograms.find("etcd").isPresent(), EtcdPrograms.REMEDY);
+  }
+
+  /// Tries the current etcd, and the one on the PATH if there is one.
+  private void assertEtcdRefuses(Path home, String... flags) throws IOException {
+    for (Optional<Path> etcd : List.of(EtcdPrograms.find("etcd"), ServerProcess.program("etcd"))) {
+      if (etcd.isPresent()) {
+        assertThatThrownBy(
+                () -> ServerProcess.start(List.of(etcd.get().toString()), home, flags).close())
+            .hasMessageContaining("server ended with status")
+            .hasMessageContaining("kvorum.wal");
+      }
+    }
+  }
+
+  private static void put(ServerProcess server) {
+    try (Client client = Client.of(server.endpoint())) {
+      var _ = client.kv().put("key", "value").join();
+    }
+  }
+
+  private static void assertHasKey(ServerProcess server) {
+    try (server;
+        Client client = Client.of(server.endpoint())) {
+      assertThat(client.kv().put("other", "value").join().getHeader().getRevision()).isEqualTo(3);
+    }
+  }
+
+  @Test
+  void separateLogDirectory_etcdStartedWithAndWithoutIt_refusesAndTheDataStays() throws Exception {
+    String walDir = "--wal-dir=" + directory.resolve("log");
+    try (ServerProcess member = ServerProcess.kvorum(directory, walDir)) {
+      put(member);
+      member.kill();
+
+      assertEtcdRefuses(directory, walDir);
+      assertEtcdRefuses(directory);
+
+      assertHasKey(member.again());
+    }
+  }
+
+  @Test
+  void usedAndRestoredDirectories_etcdStarted_refusesAndTheDataStays() throws Exception {
+    Path restored = Files.createDirectory(directory.resolve("restored"));
+    String backup = directory.resolve("backup.db").toString();
+    try (ServerProcess member = ServerProcess.kvorum(directory)) {
+      put(member);
+      String etcdctl = EtcdPrograms.find("etcdctl").orElseThrow().toString();
+      run(List.of(etcdctl, "--endpoints=" + member.endpoint(), "snapshot", "save", backup));
+      member.kill();
+      List<String> restore = ServerKind.restore();
+      restore.addAll(List.of(backup, "--data-dir=" + restored.resolve("default.etcd")));
+      run(restore);
+
+      assertEtcdRefuses(directory);
+      assertEtcdRefuses(restored);
+
+      assertHasKey(member.again());
+      assertHasKey(ServerProcess.kvorum(restored));
+    }
+  }
+
+  private static void run(List<String> command) throws IOException, InterruptedException {
+    Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
+    String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+    assertThat(process.waitFor()).as(output).isZero();
+  }
+}

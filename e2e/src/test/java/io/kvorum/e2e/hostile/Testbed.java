@@ -1,0 +1,254 @@
+package io.kvorum.e2e.hostile;
+
+import static com.google.protobuf.ByteString.copyFromUtf8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kvorum.e2e.Authority;
+import io.kvorum.e2e.CertificateFiles;
+import io.kvorum.e2e.Ports;
+import io.kvorum.e2e.ServerProcess;
+import io.kvorum.e2e.cluster.PlainCluster;
+import io.kvorum.e2e.cluster.PlainCluster.Place;
+import io.kvorum.proto.auth.Permission;
+import io.kvorum.proto.etcd.AuthEnableRequest;
+import io.kvorum.proto.etcd.AuthRoleAddRequest;
+import io.kvorum.proto.etcd.AuthRoleGrantPermissionRequest;
+import io.kvorum.proto.etcd.AuthUserAddRequest;
+import io.kvorum.proto.etcd.AuthUserGrantRoleRequest;
+import io.kvorum.proto.etcd.AuthenticateRequest;
+import io.kvorum.proto.etcd.StatusRequest;
+import io.kvorum.proto.etcd.StatusResponse;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+
+/// A cluster with authentication enabled, whose members are sized for a container's memory limit.
+///
+/// The launcher of the distribution starts the members, so they run with the JVM options that users
+/// get. No cgroup enforces the limit: the heap and the budgets outside it are set as the launcher
+/// and the server's `MemoryShares` would derive them, and [Member#peakResidentBytes] tells whether
+/// the kernel would have killed the member.
+final class Testbed implements AutoCloseable {
+  /// The default leaves room for slow test machines. A member's own default is 1000.
+  private static final int ELECTION_TIMEOUT_MILLIS =
+      Integer.getInteger("kvorum.hostile.electionTimeout", 3_000);
+
+  private final PlainCluster cluster;
+  private final List<Member> members = new ArrayList<>();
+  private final Map<User, String> tokens = new EnumMap<>(User.class);
+
+  /// Who a client is.
+  enum User {
+    /// Has no credentials.
+    ANONYMOUS,
+    /// Has a token, but no permissions.
+    NO_ROLES,
+    /// May read and write `hostile/` and `shared/`.
+    PERMITTED,
+    /// May read and write `good/` and `shared/`.
+    WELL_BEHAVED,
+    /// Only logs in, so that a flood of new tokens evicts none that a test uses.
+    LOGIN_FLOODER,
+    ROOT;
+
+    String userName() {
+      return name().toLowerCase(Locale.ROOT);
+    }
+
+    AuthenticateRequest login() {
+      return AuthenticateRequest.newBuilder().setName(userName()).setPassword("secret").build();
+    }
+  }
+
+  /// @param tlsPort a second client port, with TLS
+  record Member(ServerProcess process, int tlsPort, int peerPort, long clusterId) {
+    int clientPort() {
+      return process.clientPort();
+    }
+
+    long peakResidentBytes() throws IOException {
+      return Files.readAllLines(Path.of("/proc/" + process.pid() + "/status")).stream()
+          .filter(line -> line.startsWith("VmHWM:"))
+          .mapToLong(line -> Long.parseLong(line.replaceAll("\\D", "")) << 10)
+          .sum();
+    }
+  }
+
+  /// How the members are started.
+  ///
+  /// @param memoryMib the memory limit of each member, at most 1024
+  record Options(int size, int memoryMib, String jvmOptions, int bcryptCost) {
+    /// The C2 compiler costs a short test more CPU time than it saves.
+    static final String WITHOUT_C2 = "-XX:TieredStopAtLevel=1";
+
+    static Options of(int size, int memoryMib) {
+      return new Options(size, memoryMib, WITHOUT_C2, 4);
+    }
+  }
+
+  private Testbed(PlainCluster cluster) {
+    this.cluster = cluster;
+  }
+
+  static Testbed start(Path directory, Options options, Dataset... datasets) throws IOException {
+    CertificateFiles tls =
+        new Authority("ca").issueTo(directory.resolve("tls"), "server", "127.0.0.1");
+    List<Place> places = new ArrayList<>();
+    Map<Place, Integer> tlsPorts = new HashMap<>();
+    for (int i = 0; i < options.size(); i++) {
+      places.add(Place.of(directory, "n" + i));
+      tlsPorts.put(places.getLast(), Ports.free());
+    }
+    long memoryBytes = (long) options.memoryMib() << 20;
+    Testbed testbed =
+        new Testbed(
+            PlainCluster.start(
+                launcher(options),
+                places,
+                place ->
+                    new String[] {
+                      "--listen-client-urls=%s,https://127.0.0.1:%d"
+                          .formatted(place.clientUrl(), tlsPorts.get(place)),
+                      "--cert-file=" + tls.certificate(),
+                      "--key-file=" + tls.key(),
+                      "--election-timeout=" + ELECTION_TIMEOUT_MILLIS,
+                      "--bcrypt-cost=" + options.bcryptCost(),
+                      "--auth-token-ttl=86400",
+                      "--auto-compaction-retention=1m",
+                      "--kvorum-storage-memory-bytes=" + memoryBytes / 8,
+                      "--kvorum-read-memory-bytes=" + memoryBytes / 8,
+                      "--kvorum-network-memory-bytes=" + memoryBytes / 16
+                    }));
+    try {
+      testbed.setUp(tlsPorts, datasets);
+      return testbed;
+    } catch (RuntimeException e) {
+      testbed.close();
+      throw e;
+    }
+  }
+
+  private static List<String> launcher(Options options) {
+    Path root = Path.of(System.getProperty("kvorum.root", ".")).toAbsolutePath();
+    return List.of(
+        "env",
+        "KVORUM_HOME=" + root.resolve("kvserver/target/dist"),
+        "KVORUM_JAVA_HOME=" + System.getProperty("java.home"),
+        "KVORUM_JAVA_OPTS=-Xmx%dm %s".formatted(options.memoryMib() / 4, options.jvmOptions()),
+        root.resolve("deploy/distribution/kvorum").toString(),
+        "server");
+  }
+
+  private void setUp(Map<Place, Integer> tlsPorts, Dataset... datasets) {
+    int port = cluster.members().getFirst().process().clientPort();
+    try (Session session = new Session(port, Optional.empty())) {
+      long clusterId = status(session).getHeader().getClusterId();
+      for (PlainCluster.Member member : cluster.members()) {
+        int tlsPort = tlsPorts.getOrDefault(member.place(), 0);
+        int peerPort = URI.create(member.place().peerUrl()).getPort();
+        members.add(new Member(member.process(), tlsPort, peerPort, clusterId));
+      }
+      for (Dataset dataset : datasets) {
+        dataset.load(session);
+      }
+      enableAuth(session);
+    }
+  }
+
+  private void enableAuth(Session session) {
+    List<User> users = List.of(User.values()).subList(1, User.values().length);
+    for (User user : users) {
+      session
+          .auth()
+          .userAdd(
+              AuthUserAddRequest.newBuilder()
+                  .setName(user.userName())
+                  .setPassword(user.login().getPassword())
+                  .build());
+    }
+    grant(session, User.ROOT);
+    grant(session, User.PERMITTED, "hostile", "shared");
+    grant(session, User.WELL_BEHAVED, "good", "shared");
+    session.auth().authEnable(AuthEnableRequest.getDefaultInstance());
+    for (User user : users) {
+      tokens.put(user, session.auth().authenticate(user.login()).getToken());
+    }
+  }
+
+  /// Gives the user a role of the same name, with access to the keys below these directories.
+  private static void grant(Session session, User user, String... directories) {
+    String name = user.userName();
+    session.auth().roleAdd(AuthRoleAddRequest.newBuilder().setName(name).build());
+    for (String directory : directories) {
+      Permission.Builder permission =
+          Permission.newBuilder()
+              .setPermType(Permission.Type.READWRITE)
+              .setKey(copyFromUtf8(directory + "/"))
+              .setRangeEnd(copyFromUtf8(directory + "0"));
+      session
+          .auth()
+          .roleGrantPermission(
+              AuthRoleGrantPermissionRequest.newBuilder()
+                  .setName(name)
+                  .setPerm(permission)
+                  .build());
+    }
+    session
+        .auth()
+        .userGrantRole(AuthUserGrantRoleRequest.newBuilder().setUser(name).setRole(name).build());
+  }
+
+  List<Member> members() {
+    return List.copyOf(members);
+  }
+
+  Member leader() {
+    for (Member member : members) {
+      StatusResponse status = status(member);
+      if (status.getLeader() == status.getHeader().getMemberId()) {
+        return member;
+      }
+    }
+    throw new AssertionError("there is no leader");
+  }
+
+  /// The Raft term of each member. Fails if a member has exited or does not respond.
+  List<Long> terms() {
+    return members.stream().map(member -> status(member).getRaftTerm()).toList();
+  }
+
+  private StatusResponse status(Member member) {
+    assertThat(member.process().isAlive()).as("n%d is alive", members.indexOf(member)).isTrue();
+    try (Session root = connect(member, User.ROOT)) {
+      return status(root);
+    }
+  }
+
+  private static StatusResponse status(Session session) {
+    return session.maintenance().status(StatusRequest.getDefaultInstance());
+  }
+
+  Session connect(Member member, User user) {
+    return new Session(member.clientPort(), Optional.ofNullable(tokens.get(user)));
+  }
+
+  /// Starts an attack, which goes on until the result is closed.
+  Attacker attack(Member target, User user, Attack attack) throws IOException {
+    Attacker attacker = new Attacker(target, Optional.ofNullable(tokens.get(user)));
+    attack.launch(attacker);
+    return attacker;
+  }
+
+  @Override
+  public void close() {
+    cluster.close();
+  }
+}

@@ -1,0 +1,43 @@
+package io.kvorum.e2e.nemesis;
+
+import io.grpc.ChannelCredentials;
+import io.grpc.Grpc;
+import io.grpc.InsecureChannelCredentials;
+import io.grpc.ManagedChannel;
+import io.kvorum.client.Client;
+import io.kvorum.e2e.CertificateFiles;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+
+/// Connects clients to the members of a cluster.
+///
+/// @param endpoints the address `127.0.0.1:port` of each member
+/// @param certificates what the clients present; empty if the members do not use TLS
+record Access(List<String> endpoints, Optional<CertificateFiles> certificates) {
+  Access {
+    endpoints = List.copyOf(endpoints);
+  }
+
+  /// Returns a connection to each member.
+  List<ManagedChannel> channels() {
+    ChannelCredentials credentials =
+        certificates
+            .map(CertificateFiles::credentials)
+            .orElseGet(InsecureChannelCredentials::create);
+    return endpoints.stream()
+        .map(endpoint -> Grpc.newChannelBuilder(endpoint, credentials).build())
+        .toList();
+  }
+
+  /// Returns a client that knows these members.
+  Client client(List<String> members, Duration callTimeout) {
+    Client.Builder builder =
+        Client.builder(members.toArray(String[]::new)).callTimeout(callTimeout);
+    if (certificates.isPresent()) {
+      CertificateFiles own = certificates.get();
+      builder.trustedAuthorities(own.authorities()).certificate(own.certificate(), own.key());
+    }
+    return builder.build();
+  }
+}

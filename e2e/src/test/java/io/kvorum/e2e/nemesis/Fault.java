@@ -1,0 +1,23 @@
+package io.kvorum.e2e.nemesis;
+
+import io.kvorum.e2e.cluster.ClusterMember;
+import java.io.IOException;
+import java.util.List;
+
+/// A fault that has begun.
+///
+/// @param victims the members that may be down because of it
+record Fault(FaultKind kind, List<ClusterMember> victims, Ending ending) {
+  /// Ends the fault.
+  interface Ending {
+    void end() throws IOException;
+  }
+
+  Fault {
+    victims = List.copyOf(victims);
+  }
+
+  void end() throws IOException {
+    ending.end();
+  }
+}

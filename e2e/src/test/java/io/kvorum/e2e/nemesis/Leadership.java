@@ -1,0 +1,97 @@
+package io.kvorum.e2e.nemesis;
+
+import io.grpc.ManagedChannel;
+import io.grpc.StatusRuntimeException;
+import io.kvorum.proto.etcd.MaintenanceGrpc;
+import io.kvorum.proto.etcd.MoveLeaderRequest;
+import io.kvorum.proto.etcd.StatusRequest;
+import io.kvorum.proto.etcd.StatusResponse;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalInt;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+
+/// Observes which member is the leader by asking all members again and again.
+final class Leadership implements AutoCloseable {
+  private static final int ANSWER_MILLIS = 300;
+  private static final int PAUSE_MILLIS = 100;
+  private static final int MOVE_MILLIS = 2_000;
+
+  private final List<ManagedChannel> members;
+  private final Thread asking;
+  private volatile OptionalInt leader = OptionalInt.empty();
+  private volatile int terms;
+  private final Map<Integer, Long> ids = new ConcurrentHashMap<>();
+
+  Leadership(Access access) {
+    members = access.channels();
+    asking = Thread.ofVirtual().name("leadership").start(this::askAgainAndAgain);
+  }
+
+  /// The member that was last seen as the leader.
+  OptionalInt leader() {
+    return leader;
+  }
+
+  /// In how many terms a leader was seen.
+  int terms() {
+    return terms;
+  }
+
+  /// Asks the leader to hand the leadership over to this member. Ignores whether that works.
+  void moveTo(int member) {
+    OptionalInt from = leader;
+    Long id = ids.get(member);
+    if (from.isEmpty() || id == null) {
+      return;
+    }
+    try {
+      var _ =
+          MaintenanceGrpc.newBlockingStub(members.get(from.getAsInt()))
+              .withDeadlineAfter(MOVE_MILLIS, TimeUnit.MILLISECONDS)
+              .moveLeader(MoveLeaderRequest.newBuilder().setTargetID(id).build());
+    } catch (StatusRuntimeException _) {
+      return; // it is no longer the leader, or cannot reach the other member
+    }
+  }
+
+  private void askAgainAndAgain() {
+    Set<Long> ledTerms = new HashSet<>();
+    try {
+      while (true) {
+        for (int i = 0; i < members.size(); i++) {
+          ask(i, ledTerms);
+        }
+        terms = ledTerms.size();
+        TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS);
+      }
+    } catch (InterruptedException _) {
+      Thread.currentThread().interrupt(); // the observer was closed
+    }
+  }
+
+  private void ask(int member, Set<Long> ledTerms) {
+    try {
+      StatusResponse status =
+          MaintenanceGrpc.newBlockingStub(members.get(member))
+              .withDeadlineAfter(ANSWER_MILLIS, TimeUnit.MILLISECONDS)
+              .status(StatusRequest.getDefaultInstance());
+      ids.put(member, status.getHeader().getMemberId());
+      if (status.getLeader() != 0 && status.getLeader() == status.getHeader().getMemberId()) {
+        leader = OptionalInt.of(member);
+        ledTerms.add(status.getRaftTerm());
+      }
+    } catch (StatusRuntimeException _) {
+      return; // a member that does not answer does not count as the leader
+    }
+  }
+
+  @Override
+  public void close() {
+    asking.interrupt();
+    members.forEach(ManagedChannel::shutdownNow);
+  }
+}

@@ -1,0 +1,91 @@
+package io.kvorum.e2e.nemesis;
+
+import io.grpc.ManagedChannel;
+import io.grpc.StatusRuntimeException;
+import io.kvorum.proto.etcd.ClusterGrpc;
+import io.kvorum.proto.etcd.Member;
+import io.kvorum.proto.etcd.MemberAddRequest;
+import io.kvorum.proto.etcd.MemberListRequest;
+import io.kvorum.proto.etcd.MemberRemoveRequest;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+
+/// Changes the membership of the cluster like an operator. It asks one member after the other until
+/// one has made the change. If the outcome of a request is unknown, the list of members shows it.
+final class Membership implements AutoCloseable {
+  private static final int ANSWER_MILLIS = 3_000;
+  private static final int PAUSE_MILLIS = 100;
+
+  private final List<ManagedChannel> members;
+
+  Membership(Access access) {
+    members = access.channels();
+  }
+
+  /// A request for a change to one member. Throws if the change is refused or its outcome is
+  /// unknown.
+  private interface Change {
+    void ask(ClusterGrpc.ClusterBlockingStub member);
+  }
+
+  /// Removes the member with this peer URL. Returns false if that is not confirmed within `limit`.
+  boolean remove(String peerUrl, Duration limit) throws InterruptedException {
+    return repeat(
+        limit,
+        member -> {
+          Optional<Member> found = find(member, peerUrl);
+          if (found.isPresent()) {
+            var _ =
+                member.memberRemove(
+                    MemberRemoveRequest.newBuilder().setID(found.get().getID()).build());
+          }
+        });
+  }
+
+  /// Adds a voting member with this peer URL. Returns false if that is not confirmed within
+  /// `limit`.
+  boolean add(String peerUrl, Duration limit) throws InterruptedException {
+    return repeat(
+        limit,
+        member -> {
+          if (find(member, peerUrl).isEmpty()) {
+            var _ = member.memberAdd(MemberAddRequest.newBuilder().addPeerURLs(peerUrl).build());
+          }
+        });
+  }
+
+  /// Finds a member by its peer URL. The read is linearizable, so it shows every change that was
+  /// acknowledged before.
+  private static Optional<Member> find(ClusterGrpc.ClusterBlockingStub member, String peerUrl) {
+    return member
+        .memberList(MemberListRequest.newBuilder().setLinearizable(true).build())
+        .getMembersList()
+        .stream()
+        .filter(one -> one.getPeerURLsList().contains(peerUrl))
+        .findAny();
+  }
+
+  private boolean repeat(Duration limit, Change change) throws InterruptedException {
+    long deadlineNanos = System.nanoTime() + limit.toNanos();
+    while (System.nanoTime() < deadlineNanos) {
+      for (ManagedChannel channel : members) {
+        try {
+          change.ask(
+              ClusterGrpc.newBlockingStub(channel)
+                  .withDeadlineAfter(ANSWER_MILLIS, TimeUnit.MILLISECONDS));
+          return true;
+        } catch (StatusRuntimeException _) {
+          TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS); // then the next member is asked
+        }
+      }
+    }
+    return false;
+  }
+
+  @Override
+  public void close() {
+    members.forEach(ManagedChannel::shutdownNow);
+  }
+}

@@ -1,0 +1,201 @@
+package io.kvorum.e2e.nemesis;
+
+import io.kvorum.e2e.Authority;
+import io.kvorum.e2e.CertificateFiles;
+import io.kvorum.e2e.Directories;
+import io.kvorum.e2e.ServerKind;
+import io.kvorum.e2e.ServerProcess;
+import io.kvorum.e2e.SmallDisk;
+import io.kvorum.e2e.cluster.Cluster;
+import io.kvorum.e2e.cluster.ClusterMember;
+import io.kvorum.e2e.history.Committed;
+import io.kvorum.e2e.history.HistoryCheck;
+import io.kvorum.e2e.history.LeaseCheck;
+import io.kvorum.e2e.history.LeaseRecord;
+import io.kvorum.e2e.history.WatchCheck;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.stream.Stream;
+
+/// One run. It starts a new cluster with clients and causes faults for a while. Then it waits until
+/// all members are equal, and checks every answer that the clients got.
+///
+/// The seed determines the load and the faults, but not the timing of processes and threads.
+final class NemesisRun {
+  private static final int DISK_MEBIBYTES = 600;
+  private static final String SNAPSHOT_INSTALLED = "\"msg\":\"installed snapshot\"";
+  private static final int[] SNAPSHOT_COUNTS = {100, 1_000, 10_000};
+
+  /// If this number is small, a member that was down for a while needs a snapshot.
+  private static final int[] CATCH_UP_ENTRIES = {20, 200, 5_000};
+
+  /// [Settlement] checks when leases must have ended, so [LeaseCheck] gets no limit.
+  private static final long NO_LIMIT_NANOS = Duration.ofDays(1).toNanos();
+
+  /// The settings of a run.
+  ///
+  /// @param isEncrypted whether members and clients use TLS, and present certificates to each other
+  record Settings(
+      ServerKind kind, int members, long seed, Duration duration, boolean isEncrypted) {}
+
+  private final Settings settings;
+  private final Path directory;
+  private final Deque<FaultKind> deck;
+  private final boolean hasDisks;
+  private final SplittableRandom random;
+
+  private NemesisRun(Settings settings, Path directory, Deque<FaultKind> deck, boolean hasDisks) {
+    this.settings = settings;
+    this.directory = directory;
+    this.deck = deck;
+    this.hasDisks = hasDisks;
+    this.random = new SplittableRandom(settings.seed());
+  }
+
+  /// Makes a run in a new directory below `parent`. If it finds violations, the directory is kept.
+  ///
+  /// @param deck the kinds of faults whose turn comes next, which is passed on from run to run
+  static Report run(Settings settings, Path parent, Deque<FaultKind> deck)
+      throws IOException, InterruptedException {
+    Path directory = Files.createTempDirectory(parent, "nemesis-");
+    Report report =
+        new NemesisRun(settings, directory, deck, SmallDisk.isAvailable(directory)).run();
+    if (report.violations().isEmpty()) {
+      Directories.delete(directory);
+    }
+    return report;
+  }
+
+  /// The kinds of faults that are possible with this server and on this machine. A separate disk
+  /// for each member needs the right to mount it. Faults of syncs and clocks need a C compiler, and
+  /// a server that uses the system's C library.
+  private Set<FaultKind> available() {
+    Set<FaultKind> kinds = EnumSet.allOf(FaultKind.class);
+    if (!hasDisks) {
+      kinds.remove(FaultKind.FULL_DISK);
+    }
+    if (compiler().isEmpty()) {
+      kinds.remove(FaultKind.POWER_LOSS);
+      kinds.remove(FaultKind.SLOW_SYNC);
+      kinds.remove(FaultKind.FAILING_SYNC);
+      kinds.remove(FaultKind.CLOCK_JUMP);
+    }
+    return kinds;
+  }
+
+  private Optional<Path> compiler() {
+    return switch (settings.kind()) {
+      case KVORUM -> ServerProcess.program("gcc");
+      case ETCD -> Optional.empty();
+    };
+  }
+
+  private List<String> flags() {
+    List<String> flags = new ArrayList<>();
+    flags.add("--snapshot-count=" + oneOf(SNAPSHOT_COUNTS));
+    int catchUpEntries = oneOf(CATCH_UP_ENTRIES);
+    if (settings.kind() == ServerKind.KVORUM) { // etcd 3.4 does not have this flag
+      flags.add("--snapshot-catchup-entries=" + catchUpEntries);
+    }
+    return flags;
+  }
+
+  private int oneOf(int[] numbers) {
+    return numbers[random.nextInt(numbers.length)];
+  }
+
+  private Report run() throws IOException, InterruptedException {
+    Optional<Authority> authority =
+        settings.isEncrypted() ? Optional.of(new Authority("nemesis")) : Optional.empty();
+    Cluster.Settings members =
+        new Cluster.Settings(
+            settings.kind(),
+            settings.members(),
+            directory,
+            hasDisks ? OptionalInt.of(DISK_MEBIBYTES) : OptionalInt.empty(),
+            compiler(),
+            authority,
+            flags());
+    Optional<CertificateFiles> user =
+        authority.isPresent()
+            ? Optional.of(authority.get().issueTo(directory.resolve("user"), "user"))
+            : Optional.empty();
+    try (Cluster cluster = Cluster.start(members)) {
+      return run(cluster, new Access(cluster.endpoints(), user));
+    }
+  }
+
+  private Report run(Cluster cluster, Access access) throws IOException, InterruptedException {
+    try (Leadership leadership = new Leadership(access);
+        Membership membership = new Membership(access);
+        Load load = new Load(settings.kind(), access, random.split())) {
+      Set<FaultKind> kinds = available();
+      Faults faults = new Faults(cluster, leadership, membership, random.split());
+      Nemesis nemesis =
+          new Nemesis(cluster, faults, kinds, deck, load.recorder()::writes, random.split());
+      long startNanos = System.nanoTime();
+      nemesis.run(startNanos + settings.duration().toNanos());
+      load.stop();
+      long endNanos = System.nanoTime();
+      Settlement settlement = new Settlement(cluster, access, load);
+      settlement.await();
+      load.endWatches();
+      List<String> violations = judge(load, settlement.revision());
+      violations.addAll(settlement.violations());
+      violations.addAll(nemesis.violations());
+      return new Report(
+          settings,
+          directory,
+          load.recorder().counts(),
+          kinds,
+          nemesis.counts(),
+          faults.lost(),
+          leadership.terms(),
+          snapshots(cluster),
+          Unavailability.between(startNanos, endNanos, load.recorder().writesNanos()),
+          violations);
+    }
+  }
+
+  /// How many snapshots the members have received and installed.
+  private static long snapshots(Cluster cluster) throws IOException {
+    long installed = 0;
+    for (ClusterMember member : cluster.members()) {
+      try (Stream<String> lines = Files.lines(member.output())) {
+        installed += lines.filter(line -> line.contains(SNAPSHOT_INSTALLED)).count();
+      }
+    }
+    return installed;
+  }
+
+  private List<String> judge(Load load, long lastRevision) {
+    Archive archive = load.archive();
+    Committed committed = archive.committed();
+    List<LeaseRecord> leases = load.leases();
+    List<String> violations = new ArrayList<>();
+    violations.addAll(HistoryCheck.violations(load.recorder().operations(), committed, leases));
+    violations.addAll(WatchCheck.violations(archive.record(), committed, lastRevision));
+    violations.addAll(load.watchers().violations(committed, lastRevision));
+    for (LeaseRecord lease : leases) {
+      violations.addAll(
+          switch (settings.kind()) {
+            case KVORUM -> LeaseCheck.violations(lease, committed, NO_LIMIT_NANOS);
+            // In etcd, a leader that was paused or cut off may continue to renew and revoke leases
+            // for a while after another one was elected:
+            // https://github.com/etcd-io/etcd/issues/15247.
+            case ETCD -> LeaseCheck.partialEnds(lease, committed);
+          });
+    }
+    return violations;
+  }
+}

@@ -1,0 +1,205 @@
+package io.kvorum.e2e.nemesis;
+
+import io.grpc.ManagedChannel;
+import io.grpc.StatusRuntimeException;
+import io.kvorum.client.Client;
+import io.kvorum.client.ClientException;
+import io.kvorum.client.Get;
+import io.kvorum.client.KeyRange;
+import io.kvorum.client.WatchListener;
+import io.kvorum.client.WatchSpec;
+import io.kvorum.client.Watcher;
+import io.kvorum.e2e.cluster.Cluster;
+import io.kvorum.e2e.cluster.ClusterMember;
+import io.kvorum.e2e.history.Committed;
+import io.kvorum.e2e.history.WatchCheck;
+import io.kvorum.e2e.history.WatchRecord;
+import io.kvorum.proto.etcd.HashKVRequest;
+import io.kvorum.proto.etcd.HashKVResponse;
+import io.kvorum.proto.etcd.MaintenanceGrpc;
+import io.kvorum.proto.mvcc.Event;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
+
+/// Checks what must become true when all faults have ended and nobody writes any more: every member
+/// becomes healthy, all leases end, and all members have the same state and the same history.
+final class Settlement {
+  private static final Duration LIMIT = Duration.ofSeconds(60);
+  private static final Duration CALL_LIMIT = Duration.ofSeconds(10);
+  private static final int PAUSE_MILLIS = 50;
+
+  private final Cluster cluster;
+  private final Access access;
+  private final Load load;
+  private final List<String> violations = new ArrayList<>();
+  private long revision;
+  private long compactedRevision;
+
+  Settlement(Cluster cluster, Access access, Load load) {
+    this.cluster = cluster;
+    this.access = access;
+    this.load = load;
+  }
+
+  /// Waits until all of this is true. What does not become true in time is a violation.
+  void await() throws InterruptedException {
+    if (!areHealthy()) {
+      return;
+    }
+    awaitEndOfLeases();
+    if (awaitEquality()) {
+      if (!load.archive().awaitRevision(revision, LIMIT.toNanos())) {
+        fail(
+            "the archive stays at revision %d of %d, %s",
+            load.archive().seenRevision(), revision, load.archive().end());
+      }
+      load.watchers().awaitRevision(revision, LIMIT.toNanos());
+      Committed committed = load.archive().committed();
+      cluster.members().forEach(member -> compare(member, committed));
+    }
+  }
+
+  @SuppressWarnings("AnnotateFormatMethod") // the annotation would need another dependency
+  private void fail(String text, Object... details) {
+    violations.add(text.formatted(details));
+  }
+
+  private boolean areHealthy() {
+    for (ClusterMember member : cluster.members()) {
+      try {
+        member.awaitHealthy();
+      } catch (IOException e) {
+        fail("%s does not become healthy: %s", member.name(), firstLine(e));
+      }
+    }
+    return violations.isEmpty();
+  }
+
+  private static String firstLine(Exception e) {
+    return String.valueOf(e.getMessage()).lines().findFirst().orElse("");
+  }
+
+  private void awaitEndOfLeases() throws InterruptedException {
+    long deadlineNanos = System.nanoTime() + LIMIT.toNanos();
+    try (Client client = access.client(access.endpoints(), CALL_LIMIT)) {
+      long left = leasedKeys(client);
+      while (left > 0 && System.nanoTime() < deadlineNanos) {
+        TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS);
+        left = leasedKeys(client);
+      }
+      if (left > 0) {
+        fail("%d keys of leases that nobody renews are still there after %s", left, LIMIT);
+      }
+    }
+  }
+
+  private static long leasedKeys(Client client) {
+    try {
+      return client.kv().get(Get.prefix(LeaseHolder.PREFIX).countOnly()).join().getCount();
+    } catch (CompletionException _) {
+      return Long.MAX_VALUE; // unknown, so the caller asks again
+    }
+  }
+
+  /// Waits until all members have the same revision, and the same hash at it.
+  private boolean awaitEquality() throws InterruptedException {
+    List<ManagedChannel> members = access.channels();
+    long deadlineNanos = System.nanoTime() + LIMIT.toNanos();
+    List<HashKVResponse> hashes = List.of();
+    try {
+      while (System.nanoTime() < deadlineNanos) {
+        hashes = members.stream().flatMap(member -> hash(member).stream()).toList();
+        if (hashes.size() == members.size() && hashes.stream().distinct().count() == 1) {
+          HashKVResponse same = hashes.getFirst();
+          revision = same.getHeader().getRevision();
+          compactedRevision = same.getCompactRevision();
+          return true;
+        }
+        TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS);
+      }
+    } finally {
+      members.forEach(ManagedChannel::shutdownNow);
+    }
+    fail("the members do not become equal: %s", hashes.toString().replaceAll("\\s+", " "));
+    return false;
+  }
+
+  /// The hash with its revisions, without the fields that differ between members.
+  private static Optional<HashKVResponse> hash(ManagedChannel member) {
+    try {
+      HashKVResponse hash =
+          MaintenanceGrpc.newBlockingStub(member)
+              .withDeadlineAfter(CALL_LIMIT.toMillis(), TimeUnit.MILLISECONDS)
+              .hashKV(HashKVRequest.getDefaultInstance());
+      HashKVResponse.Builder bare = hash.toBuilder();
+      bare.getHeaderBuilder().clearMemberId().clearRaftTerm().clearClusterId();
+      return Optional.of(bare.build());
+    } catch (StatusRuntimeException _) {
+      return Optional.empty();
+    }
+  }
+
+  /// Checks that a member shows the final state, and all of the history that is not compacted.
+  private void compare(ClusterMember member, Committed committed) {
+    try (Client client = access.client(List.of(member.endpoint()), CALL_LIMIT)) {
+      String name = "final " + member.name();
+      var _ = Caller.readAll(load.recorder(), name, client, true);
+      var _ = Caller.readAll(load.recorder(), name, client, false);
+      Told told = new Told(compactedRevision + 1);
+      try (Watcher _ = client.watch().watch(told.spec(), told)) {
+        told.whole.orTimeout(LIMIT.toSeconds(), TimeUnit.SECONDS).join();
+      } catch (CompletionException e) {
+        fail("%s does not show its history up to %d: %s", member.name(), revision, firstLine(e));
+      }
+      WatchCheck.violations(told.record, committed, revision)
+          .forEach(violation -> fail("%s: %s", name, violation));
+    }
+  }
+
+  /// The revision at which all members were equal.
+  long revision() {
+    return revision;
+  }
+
+  List<String> violations() {
+    return violations;
+  }
+
+  /// Receives the history of a member up to its end.
+  private final class Told implements WatchListener {
+    final CompletableFuture<Boolean> whole = new CompletableFuture<>();
+    final WatchRecord record;
+    private final long start;
+
+    Told(long start) {
+      this.start = start;
+      record = new WatchRecord("", "\uffff", start);
+      if (start > revision) {
+        whole.complete(true);
+      }
+    }
+
+    WatchSpec spec() {
+      return WatchSpec.of(KeyRange.all()).from(start);
+    }
+
+    @Override
+    public void onEvents(List<Event> events) {
+      record.events(events.stream().map(Archive::recorded).toList());
+      if (events.getLast().getKv().getModRevision() >= revision) {
+        whole.complete(true);
+      }
+    }
+
+    @Override
+    public void onError(ClientException reason) {
+      whole.completeExceptionally(reason);
+    }
+  }
+}

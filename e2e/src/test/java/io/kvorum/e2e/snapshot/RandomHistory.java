@@ -1,0 +1,270 @@
+package io.kvorum.e2e.snapshot;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Message;
+import io.grpc.Grpc;
+import io.grpc.InsecureChannelCredentials;
+import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.StatusRuntimeException;
+import io.grpc.stub.AbstractStub;
+import io.grpc.stub.MetadataUtils;
+import io.kvorum.e2e.ServerProcess;
+import io.kvorum.proto.auth.Permission;
+import io.kvorum.proto.etcd.AuthEnableRequest;
+import io.kvorum.proto.etcd.AuthGrpc;
+import io.kvorum.proto.etcd.AuthRoleAddRequest;
+import io.kvorum.proto.etcd.AuthRoleGetRequest;
+import io.kvorum.proto.etcd.AuthRoleGrantPermissionRequest;
+import io.kvorum.proto.etcd.AuthStatusRequest;
+import io.kvorum.proto.etcd.AuthUserAddRequest;
+import io.kvorum.proto.etcd.AuthUserGetRequest;
+import io.kvorum.proto.etcd.AuthUserGrantRoleRequest;
+import io.kvorum.proto.etcd.AuthenticateRequest;
+import io.kvorum.proto.etcd.CompactionRequest;
+import io.kvorum.proto.etcd.DeleteRangeRequest;
+import io.kvorum.proto.etcd.KVGrpc;
+import io.kvorum.proto.etcd.LeaseGrantRequest;
+import io.kvorum.proto.etcd.LeaseGrpc;
+import io.kvorum.proto.etcd.LeaseRevokeRequest;
+import io.kvorum.proto.etcd.LeaseTimeToLiveRequest;
+import io.kvorum.proto.etcd.LeaseTimeToLiveResponse;
+import io.kvorum.proto.etcd.PutRequest;
+import io.kvorum.proto.etcd.RangeRequest;
+import io.kvorum.proto.etcd.RequestOp;
+import io.kvorum.proto.etcd.TxnRequest;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.SplittableRandom;
+
+/// Writes a random history to a server, with leases, deletes, compactions, users and roles, and
+/// asks random questions about it. Both follow from the seed.
+final class RandomHistory implements AutoCloseable {
+  static final String ROOT = "root";
+  static final String PASSWORD = "secret";
+
+  private static final int KEYS = 2_000;
+  private static final int LEASES = 20;
+  private static final int COMPACTIONS = 8;
+  private static final int ROLES = 5;
+  private static final long TTL_SECONDS = 9_000;
+
+  private final ManagedChannel channel;
+  private final long seed;
+  private final SplittableRandom random;
+  private KVGrpc.KVBlockingStub keys;
+  private LeaseGrpc.LeaseBlockingStub leases;
+  private AuthGrpc.AuthBlockingStub users;
+  private long head = 1;
+  private long compacted = 1;
+
+  RandomHistory(ServerProcess server, long seed) {
+    this.channel =
+        Grpc.newChannelBuilder(server.endpoint(), InsecureChannelCredentials.create())
+            .maxInboundMessageSize(Integer.MAX_VALUE)
+            .build();
+    this.seed = seed;
+    this.random = new SplittableRandom(seed);
+    this.keys = KVGrpc.newBlockingStub(channel);
+    this.leases = LeaseGrpc.newBlockingStub(channel);
+    this.users = AuthGrpc.newBlockingStub(channel);
+  }
+
+  /// A request, whose answer must be the same everywhere.
+  sealed interface Question {
+    record Range(RangeRequest request) implements Question {}
+
+    record Lease(LeaseTimeToLiveRequest request) implements Question {}
+
+    record User(String name) implements Question {}
+
+    record Role(String name) implements Question {}
+
+    record Access() implements Question {}
+  }
+
+  long head() {
+    return head;
+  }
+
+  /// Makes at least this many changes, and then switches access control on.
+  void write(int changes) {
+    for (int lease = 1; lease <= LEASES; lease++) {
+      grant(lease);
+    }
+    int made = 0;
+    int untilCompaction = changes / COMPACTIONS;
+    while (made < changes) {
+      int count = random.nextInt(1, 12);
+      head = keys.txn(txn(count)).getHeader().getRevision();
+      made += count;
+      untilCompaction -= count;
+      if (random.nextInt(400) == 0) {
+        int lease = random.nextInt(1, LEASES + 1);
+        head =
+            leases
+                .leaseRevoke(LeaseRevokeRequest.newBuilder().setID(lease).build())
+                .getHeader()
+                .getRevision();
+        grant(lease);
+      }
+      if (untilCompaction <= 0) {
+        untilCompaction = changes / COMPACTIONS;
+        compacted = random.nextLong(compacted + 1, head + 1);
+        var _ = keys.compact(CompactionRequest.newBuilder().setRevision(compacted).build());
+      }
+    }
+    addUsers();
+  }
+
+  private void grant(long lease) {
+    var _ =
+        leases.leaseGrant(LeaseGrantRequest.newBuilder().setID(lease).setTTL(TTL_SECONDS).build());
+  }
+
+  /// Several changes in one revision, each of another key.
+  private TxnRequest txn(int count) {
+    TxnRequest.Builder txn = TxnRequest.newBuilder();
+    int first = random.nextInt(KEYS);
+    for (int i = 0; i < count; i++) {
+      ByteString key = key((first + i * 97) % KEYS);
+      RequestOp.Builder operation = txn.addSuccessBuilder();
+      if (random.nextInt(5) == 0) {
+        operation.setRequestDeleteRange(DeleteRangeRequest.newBuilder().setKey(key));
+      } else {
+        operation.setRequestPut(
+            PutRequest.newBuilder()
+                .setKey(key)
+                .setValue(value())
+                .setLease(random.nextInt(8) == 0 ? random.nextInt(1, LEASES + 1) : 0));
+      }
+    }
+    return txn.build();
+  }
+
+  private static ByteString key(int number) {
+    return ByteString.copyFromUtf8(String.format(Locale.ROOT, "/registry/%05d", number));
+  }
+
+  private ByteString value() {
+    byte[] bytes = new byte[random.nextInt(random.nextInt(50) == 0 ? 20_000 : 300)];
+    random.nextBytes(bytes);
+    return ByteString.copyFrom(bytes);
+  }
+
+  private void addUsers() {
+    addUser(ROOT, "root");
+    for (int i = 0; i < ROLES; i++) {
+      String name = "user-" + i;
+      var _ = users.roleAdd(AuthRoleAddRequest.newBuilder().setName(name).build());
+      var _ =
+          users.roleGrantPermission(
+              AuthRoleGrantPermissionRequest.newBuilder()
+                  .setName(name)
+                  .setPerm(
+                      Permission.newBuilder()
+                          .setPermType(Permission.Type.READWRITE)
+                          .setKey(key(i))
+                          .setRangeEnd(key(i + random.nextInt(1, 100))))
+                  .build());
+      addUser(name, name);
+    }
+    var _ = users.authEnable(AuthEnableRequest.getDefaultInstance());
+    logIn();
+  }
+
+  private void addUser(String name, String role) {
+    var _ =
+        users.userAdd(AuthUserAddRequest.newBuilder().setName(name).setPassword(PASSWORD).build());
+    var _ =
+        users.userGrantRole(
+            AuthUserGrantRoleRequest.newBuilder().setUser(name).setRole(role).build());
+  }
+
+  /// Makes all later requests as the user `root`.
+  void logIn() {
+    String token =
+        users
+            .authenticate(
+                AuthenticateRequest.newBuilder().setName(ROOT).setPassword(PASSWORD).build())
+            .getToken();
+    Metadata headers = new Metadata();
+    headers.put(Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER), token);
+    keys = with(headers, keys);
+    leases = with(headers, leases);
+    users = with(headers, users);
+  }
+
+  private static <S extends AbstractStub<S>> S with(Metadata headers, S stub) {
+    return stub.withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers));
+  }
+
+  Question question(int number) {
+    SplittableRandom dice = new SplittableRandom(seed + number);
+    return switch (dice.nextInt(20)) {
+      case 0 ->
+          new Question.Lease(
+              LeaseTimeToLiveRequest.newBuilder()
+                  .setID(dice.nextInt(1, LEASES + 2))
+                  .setKeys(true)
+                  .build());
+      case 1 -> new Question.User("user-" + dice.nextInt(ROLES + 1));
+      case 2 -> new Question.Role("user-" + dice.nextInt(ROLES + 1));
+      case 3 -> new Question.Access();
+      default -> new Question.Range(range(dice));
+    };
+  }
+
+  /// A range at any revision that is kept, or at one that is just not.
+  private RangeRequest range(SplittableRandom dice) {
+    int first = dice.nextInt(KEYS);
+    RangeRequest.Builder range =
+        RangeRequest.newBuilder()
+            .setKey(key(first))
+            .setRevision(dice.nextLong(compacted - 1, head + 1))
+            .setLimit(dice.nextInt(3) == 0 ? dice.nextInt(1, 10) : 0)
+            .setCountOnly(dice.nextInt(10) == 0);
+    if (dice.nextBoolean()) {
+      range.setRangeEnd(key(first + dice.nextInt(1, 50)));
+    }
+    return range.build();
+  }
+
+  /// The answer of the server, without what concerns only itself.
+  String answer(Question question) {
+    try {
+      return text(
+          switch (question) {
+            case Question.Range(var request) -> keys.range(request).toBuilder().clearHeader();
+            case Question.Lease(var request) -> sorted(leases.leaseTimeToLive(request));
+            case Question.User(var name) ->
+                users.userGet(AuthUserGetRequest.newBuilder().setName(name).build()).toBuilder()
+                    .clearHeader();
+            case Question.Role(var name) ->
+                users.roleGet(AuthRoleGetRequest.newBuilder().setRole(name).build()).toBuilder()
+                    .clearHeader();
+            case Question.Access() ->
+                users.authStatus(AuthStatusRequest.getDefaultInstance()).toBuilder().clearHeader();
+          });
+    } catch (StatusRuntimeException refused) {
+      return refused.getStatus().toString();
+    }
+  }
+
+  /// etcd lists the keys of a lease in any order.
+  private static Message.Builder sorted(LeaseTimeToLiveResponse answer) {
+    List<ByteString> attached = new ArrayList<>(answer.getKeysList());
+    attached.sort(ByteString.unsignedLexicographicalComparator());
+    return answer.toBuilder().clearHeader().clearTTL().clearKeys().addAllKeys(attached);
+  }
+
+  private static String text(Message.Builder answer) {
+    return answer.build().toString();
+  }
+
+  @Override
+  public void close() {
+    channel.shutdownNow();
+  }
+}

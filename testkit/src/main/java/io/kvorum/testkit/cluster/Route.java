@@ -1,9 +1,0 @@
-package io.kvorum.testkit.cluster;
-
-/// The direction from one member to another. Members are counted from 0.
-public record Route(int from, int to) {
-  /// The opposite direction.
-  public Route back() {
-    return new Route(to, from);
-  }
-}

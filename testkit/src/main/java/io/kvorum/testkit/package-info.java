@@ -1,9 +1,0 @@
-/// Starts real server processes for tests: the packaged Kvorum, or an etcd to compare it with. They
-/// use free ports of this machine, and only processes that a test has started are ended.
-///
-/// Start reading at [io.kvorum.testkit.ServerProcess]. The tests of this module run in the phase
-/// `integration-test`, because they need the packaged server.
-@NullMarked
-package io.kvorum.testkit;
-
-import org.jspecify.annotations.NullMarked;

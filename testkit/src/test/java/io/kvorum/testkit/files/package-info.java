@@ -1,6 +1,0 @@
-/// Tests of a member's files: their modes, and what happens when they are damaged or etcd finds
-/// them.
-@NullMarked
-package io.kvorum.testkit.files;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,8 +1,0 @@
-/// Runs clusters of real processes under load and faults, and checks whether their clients got
-/// correct answers (decision 11). `./nemesis` does this from the command line.
-///
-/// Start reading at [io.kvorum.testkit.nemesis.NemesisRun].
-@NullMarked
-package io.kvorum.testkit.nemesis;
-
-import org.jspecify.annotations.NullMarked;
