@@ -25,6 +25,7 @@
     <module>client-java</module>
     <module>cli</module>
     <module>kvserver</module>
+    <module>testkit</module>
     <module>e2e</module>
     <module>mvcc</module>
     <module>benchmarks</module>
@@ -103,6 +104,11 @@
       <dependency>
         <groupId>io.kvorum</groupId>
         <artifactId>kvorum-client-java</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.kvorum</groupId>
+        <artifactId>kvorum-testkit</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

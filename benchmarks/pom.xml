@@ -11,6 +11,12 @@
   <artifactId>kvorum-benchmarks</artifactId>
   <name>Kvorum :: benchmarks</name>
 
+  <properties>
+    <!-- This module is not published. -->
+    <maven.install.skip>true</maven.install.skip>
+    <maven.deploy.skip>true</maven.deploy.skip>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.kvorum</groupId>

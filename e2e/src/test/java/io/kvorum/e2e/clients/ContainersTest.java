@@ -11,7 +11,7 @@ import com.google.protobuf.ByteString;
 import io.kvorum.client.Client;
 import io.kvorum.client.Get;
 import io.kvorum.client.Put;
-import io.kvorum.e2e.containers.KvorumContainer;
+import io.kvorum.testkit.KvorumContainer;
 import io.kvorum.proto.etcd.Member;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,4 +1,4 @@
-package io.kvorum.e2e.containers;
+package io.kvorum.testkit;
 
 import com.github.dockerjava.api.model.ExposedPort;
 import com.github.dockerjava.api.model.Ports.Binding;
