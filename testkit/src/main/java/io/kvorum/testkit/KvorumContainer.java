@@ -10,73 +10,100 @@ import org.testcontainers.containers.Network;
 import org.testcontainers.containers.wait.strategy.Wait;
 import org.testcontainers.utility.DockerImageName;
 
-/// One member of Kvorum in a container.
+/// A Testcontainers container that runs one Kvorum member.
+///
+/// By default the member forms a single-member cluster, without TLS or authentication. [#start()]
+/// returns once the cluster has a leader and can serve requests. Any etcd v3 client can connect to
+/// [#endpoint()]:
 ///
 /// ```java
 /// try (KvorumContainer kvorum = new KvorumContainer()) {
 ///   kvorum.start();
-///   Client client = Client.of(kvorum.endpoint());
+///   try (Client client = Client.of(kvorum.endpoint())) {
+///     client.put("greeting", "hello");
+///   }
 /// }
 /// ```
+///
+/// To test failover, use [#cluster].
 public final class KvorumContainer extends GenericContainer<KvorumContainer> {
-  /// The image that `deploy/image/build` creates.
+  /// The default image, which `deploy/image/build` creates.
   public static final DockerImageName IMAGE = DockerImageName.parse("kvorum");
 
   private static final int CLIENT_PORT = 2379;
+  private static final int PEER_PORT = 2380;
 
-  /// Creates the only member of a new cluster, from [#IMAGE].
+  /// Creates a single-member cluster from the default [#IMAGE].
   public KvorumContainer() {
     this(IMAGE);
   }
 
-  /// Like [#KvorumContainer()], from an image with another name.
+  /// Creates a single-member cluster from the given image.
   public KvorumContainer(DockerImageName image) {
     super(image);
     addExposedPort(CLIENT_PORT);
     waitingFor(Wait.forHttp("/health").forPort(CLIENT_PORT));
   }
 
-  /// Creates the members of a new cluster, one for each name. Containers of the network reach them
-  /// by these names. Start them together with `Startables.deepStart`, because each of them waits
-  /// for the others.
+  /// Creates the containers of a new cluster from the default [#IMAGE], without starting them.
+  ///
+  /// Start them in parallel: a member is not healthy until a majority is running, so starting them
+  /// one at a time times out.
+  ///
+  /// ```java
+  /// List<KvorumContainer> members = KvorumContainer.cluster(network, List.of("a", "b", "c"));
+  /// Startables.deepStart(members).join();
+  /// ```
+  ///
+  /// @param network the network that connects the members
+  /// @param names the member names, which are also their host names on `network`
+  /// @return one container per name, in the same order; the caller must stop them
   public static List<KvorumContainer> cluster(Network network, List<String> names) {
-    String founders =
-        names.stream().map(name -> name + "=" + peerUrl(name)).collect(Collectors.joining(","));
+    String initialCluster =
+        names.stream()
+            .map(name -> name + "=" + url(name, PEER_PORT))
+            .collect(Collectors.joining(",", "--initial-cluster=", ""));
     return names.stream()
-        .map(name -> new KvorumContainer().asMember(network, name, "--initial-cluster=" + founders))
+        .map(name -> new KvorumContainer().asMember(network, name, initialCluster))
         .toList();
   }
 
-  /// Makes this container a member that other containers reach by its name.
+  /// Configures this container as a member of a multi-member cluster, replacing its command. Call
+  /// it before [#start()].
   ///
-  /// @param flags further flags, among them `--initial-cluster` or `--join`, by which it finds the
-  ///   other members
+  /// @param network the network that connects the members
+  /// @param name the member name, which is also its host name on `network`
+  /// @param flags additional server flags; include `--initial-cluster` to bootstrap a new cluster,
+  ///   or `--join` with a [#clientUrl] to join a running one
+  /// @return this container
   public KvorumContainer asMember(Network network, String name, String... flags) {
-    List<String> words =
+    List<String> command =
         new ArrayList<>(
             List.of(
                 "server",
                 "--name=" + name,
-                "--listen-client-urls=http://0.0.0.0:2379",
-                "--advertise-client-urls=" + clientUrl(name),
-                "--listen-peer-urls=http://0.0.0.0:2380",
-                "--initial-advertise-peer-urls=" + peerUrl(name)));
-    words.addAll(List.of(flags));
-    return withNetwork(network).withNetworkAliases(name).withCommand(words.toArray(String[]::new));
+                "--listen-client-urls=" + url("0.0.0.0", CLIENT_PORT),
+                "--advertise-client-urls=" + url(name, CLIENT_PORT),
+                "--listen-peer-urls=" + url("0.0.0.0", PEER_PORT),
+                "--initial-advertise-peer-urls=" + url(name, PEER_PORT)));
+    command.addAll(List.of(flags));
+    return withNetwork(network)
+        .withNetworkAliases(name)
+        .withCommand(command.toArray(String[]::new));
   }
 
-  /// The URL at which clients in other containers of the network reach the member `name`.
+  /// Returns the URL that other containers on the same network use to reach the named member.
+  /// Clients in the test's own JVM use [#endpoint()] instead.
   public static String clientUrl(String name) {
-    return "http://" + name + ":2379";
+    return url(name, CLIENT_PORT);
   }
 
-  private static String peerUrl(String name) {
-    return "http://" + name + ":2380";
-  }
-
-  /// The address `host:port` for clients in this process. The port changes with each start of the
-  /// container.
+  /// Returns the `host:port` address for clients in the test's own JVM. Docker assigns a new port
+  /// whenever the container starts, so call this method again after a restart.
+  ///
+  /// @throws IllegalStateException if the container has no port mapping because it has stopped
   public String endpoint() {
+    // getMappedPort caches the mapping, which goes stale when Docker restarts the container.
     Binding[] bindings =
         getCurrentContainerInfo()
             .getNetworkSettings()
@@ -84,8 +111,12 @@ public final class KvorumContainer extends GenericContainer<KvorumContainer> {
             .getBindings()
             .get(ExposedPort.tcp(CLIENT_PORT));
     if (bindings == null || bindings.length == 0) {
-      throw new IllegalStateException("the container does not run");
+      throw new IllegalStateException("the container is not running");
     }
     return getHost() + ":" + bindings[0].getHostPortSpec();
+  }
+
+  private static String url(String host, int port) {
+    return "http://" + host + ":" + port;
   }
 }

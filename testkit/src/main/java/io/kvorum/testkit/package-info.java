@@ -1,5 +1,6 @@
-/// Kvorum in containers, for tests of applications that use it. Testcontainers starts the image
-/// that `deploy/image/build` creates.
+/// Runs Kvorum in an application's tests. Requires Java 17 and a Docker daemon.
+///
+/// Start with [io.kvorum.testkit.KvorumContainer].
 @NullMarked
 package io.kvorum.testkit;
 
