@@ -23,8 +23,8 @@
     <module>raft</module>
     <module>lease</module>
     <module>client-java</module>
-    <module>cli</module>
     <module>kvserver</module>
+    <module>cli</module>
     <module>testkit</module>
     <module>e2e</module>
     <module>mvcc</module>
@@ -494,7 +494,6 @@
                     <!-- Found through JUnit's and SLF4J's service files, or needed in test class paths only. -->
                     <ignored>org.junit.jupiter:junit-jupiter-engine</ignored>
                     <ignored>ch.qos.logback:logback-classic</ignored>
-                    <ignored>io.kvorum:kvorum-cli</ignored>
                     <!-- The native library, loaded by netty-transport-classes-epoll. -->
                     <ignored>io.netty:netty-transport-native-epoll</ignored>
                     <!-- The same for netty-handler. -->

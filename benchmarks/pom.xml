@@ -30,16 +30,9 @@
       <groupId>io.kvorum</groupId>
       <artifactId>kvorum-lease</artifactId>
     </dependency>
-    <!-- The server's logging library is left out: without a configuration it would log every detail. -->
     <dependency>
       <groupId>io.kvorum</groupId>
       <artifactId>kvorum-server</artifactId>
-      <exclusions>
-        <exclusion>
-          <groupId>ch.qos.logback</groupId>
-          <artifactId>*</artifactId>
-        </exclusion>
-      </exclusions>
     </dependency>
     <dependency>
       <groupId>io.kvorum</groupId>

@@ -21,7 +21,7 @@
     <!-- The tests start the server as a process of its own, so it is not on their class path. This entry makes Maven package it first. -->
     <dependency>
       <groupId>io.kvorum</groupId>
-      <artifactId>kvorum-server</artifactId>
+      <artifactId>kvorum-cli</artifactId>
       <scope>provided</scope>
       <exclusions>
         <exclusion>
@@ -152,7 +152,7 @@
             <id>analyze-dependencies</id>
             <configuration>
               <ignoredUnusedDeclaredDependencies combine.children="append">
-                <ignored>io.kvorum:kvorum-server</ignored>
+                <ignored>io.kvorum:kvorum-cli</ignored>
                 <ignored>com.google.errorprone:error_prone_annotations</ignored>
               </ignoredUnusedDeclaredDependencies>
             </configuration>

@@ -38,7 +38,7 @@ public enum ServerKind {
   public static List<String> restore() throws IOException {
     List<String> command = new ArrayList<>(KVORUM.command());
     String server = command.removeLast();
-    command.add(server.equals("server") ? "snapshot" : "io.kvorum.server.SnapshotCommand");
+    command.add(server.equals("server") ? "snapshot" : "io.kvorum.cli.snapshot.SnapshotCommand");
     command.add("restore");
     return command;
   }
@@ -60,7 +60,7 @@ public enum ServerKind {
   }
 
   private static Path libraries() {
-    return Path.of(System.getProperty("kvorum.root", "."), "kvserver", "target", "dist", "lib")
+    return Path.of(System.getProperty("kvorum.root", "."), "cli", "target", "dist", "lib")
         .toAbsolutePath();
   }
 
@@ -72,7 +72,7 @@ public enum ServerKind {
 
   private static List<String> server(List<String> java, String classPath) {
     List<String> command = new ArrayList<>(java);
-    command.addAll(List.of("-cp", classPath, "io.kvorum.server.Main"));
+    command.addAll(List.of("-cp", classPath, "io.kvorum.cli.server.ServerCommand"));
     return command;
   }
 

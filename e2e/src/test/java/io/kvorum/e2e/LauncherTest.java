@@ -57,13 +57,13 @@ class LauncherTest {
       #!/bin/sh
       echo begin >>story
       read -r _ <go
-      mkdir -p kvserver/target/dist/lib
+      mkdir -p cli/target/dist/lib
       echo end >>story
       """;
   private static final String JAVA =
       """
       #!/bin/sh
-      case "$*" in *io.kvorum.server.Main*) echo "served, LC_ALL=$LC_ALL: $*" ;; esac
+      case "$*" in *io.kvorum.cli.server.ServerCommand*) echo "served, LC_ALL=$LC_ALL: $*" ;; esac
       """;
 
   /// Finds the commands in the launcher's help.
@@ -208,7 +208,7 @@ class LauncherTest {
   /// on.
   @Test
   void serverWithoutALocale_givenNamesBeyondAscii_keepsThem() throws Exception {
-    Path built = Path.of("kvserver", "target", "dist");
+    Path built = Path.of("cli", "target", "dist");
     Path target = Files.createDirectories(checkout.resolve(built));
     Files.createSymbolicLink(
         target.resolve("lib"), ROOT.resolve(built).resolve("lib").toRealPath());

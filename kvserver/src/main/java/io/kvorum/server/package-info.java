@@ -1,8 +1,7 @@
 /// Builds, starts and stops one member of a cluster.
 ///
-/// [io.kvorum.server.Member] builds all parts in order, so read it first. [io.kvorum.server.Main]
-/// is the command line around it, and [io.kvorum.server.SnapshotCommand] works on backups without a
-/// member. Each package below holds one capability and does not depend on this one.
+/// [io.kvorum.server.Member] builds all parts in order, so read it first. Each package below holds
+/// one capability and does not depend on this one.
 ///
 /// Other programs can run members as well. This example starts a member and closes it when it has
 /// failed or was removed from its cluster:

@@ -35,8 +35,6 @@ class ArchitectureTest {
     noClasses()
         .that()
         .resideOutsideOfPackages("io.kvorum.server.transport..", "io.kvorum.server.tls..")
-        .and()
-        .areNotAssignableTo(StartUpTraining.class) // it trusts the certificate of its own server
         .should()
         .dependOnClassesThat()
         .resideInAPackage("io.netty..")
@@ -123,16 +121,8 @@ class ArchitectureTest {
   }
 
   @Test
-  void process_ended_onlyByItsMainParts() {
+  void library_compiled_neverExitsTheProcess() {
     noClasses()
-        .that()
-        .doNotHaveFullyQualifiedName(Main.class.getName())
-        .and()
-        .doNotHaveFullyQualifiedName(FatalErrors.class.getName())
-        .and()
-        .doNotHaveFullyQualifiedName(StartUpTraining.class.getName())
-        .and()
-        .doNotHaveFullyQualifiedName(SnapshotCommand.class.getName())
         .should()
         .callMethod(System.class, "exit", int.class)
         .orShould()

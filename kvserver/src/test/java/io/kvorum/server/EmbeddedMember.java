@@ -23,8 +23,7 @@ record EmbeddedMember(String name, Path data, int clientPort, int peerPort, List
   ///
   /// @param flags beside those that every member here has, and instead of them if they are the same
   Member start(List<EmbeddedMember> founders, String... flags) throws StartFailure {
-    return Member.start(
-        config(founders, flags), new FatalErrors(halts::add)::stop, () -> halts.add(0));
+    return Member.start(config(founders, flags), _ -> halts.add(1), () -> halts.add(0));
   }
 
   MemberConfig config(List<EmbeddedMember> founders, String... more) {

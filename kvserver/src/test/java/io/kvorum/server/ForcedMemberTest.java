@@ -135,7 +135,7 @@ class ForcedMemberTest {
     List<Integer> halts = new ArrayList<>();
     ManagedChannel channel =
         Grpc.newChannelBuilder(URI.create(clientUrl).getAuthority(), NO_TLS).build();
-    try (Member _ = Member.start(config, new FatalErrors(halts::add)::stop, () -> halts.add(0))) {
+    try (Member _ = Member.start(config, _ -> halts.add(1), () -> halts.add(0))) {
       assertThat(
               KVGrpc.newBlockingStub(channel)
                   .range(RangeRequest.newBuilder().setKey(KEY).build())

@@ -111,7 +111,7 @@ class MemberLifecycleTest {
     private int parts;
 
     FaultyLifetime(Fault fault, int faulty) {
-      super(new FatalErrors(member.halts()::add)::stop, () -> member.halts().add(0));
+      super(_ -> member.halts().add(1), () -> member.halts().add(0));
       this.fault = fault;
       this.faulty = faulty;
     }

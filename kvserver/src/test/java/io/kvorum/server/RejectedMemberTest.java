@@ -2,8 +2,12 @@ package io.kvorum.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.raft.log.LogOptions;
+import io.kvorum.server.backup.DigestRule;
 import io.kvorum.server.backup.TestBackup;
+import io.kvorum.server.config.InitialCluster;
 import io.kvorum.server.config.MemberConfig.TlsConfig;
+import io.kvorum.server.data.BackupRestore;
 import io.kvorum.server.tls.TestAuthority;
 import java.io.IOException;
 import java.net.URI;
@@ -15,6 +19,8 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import java.util.TreeMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -77,22 +83,20 @@ class RejectedMemberTest {
     }
   }
 
-  private void restore(EmbeddedMember member, String value) throws IOException {
+  private void restore(EmbeddedMember member, String value) throws Exception {
     Path file = new TestBackup(4096).created(2, "key", value).writeTo(directory.resolve("backup"));
     String members =
         cluster.stream()
             .map(each -> each.name() + "=" + each.peerUrl())
             .collect(Collectors.joining(","));
-    assertThat(
-            SnapshotCommand.run(
-                List.of(
-                    "restore",
-                    file.toString(),
-                    "--name=" + member.name(),
-                    "--data-dir=" + member.data(),
-                    "--initial-advertise-peer-urls=" + member.peerUrl(),
-                    "--initial-cluster=" + members)))
-        .isZero();
+    InitialCluster initial =
+        new InitialCluster(new TreeMap<>(), InitialCluster.State.NEW, "etcd-cluster")
+            .withMembers(members)
+            .orElseThrow();
+    var target = new BackupRestore.Target(member.name(), initial, member.data(), Optional.empty());
+    var _ =
+        new BackupRestore(file, DigestRule.DEMANDED, 0, target)
+            .run(LogOptions.defaults(System::nanoTime), _ -> {});
   }
 
   /// Polls `/readyz?verbose` until it has this status, and returns the body.

@@ -63,7 +63,7 @@ record ExternalProgram(List<String> command, Path directory, Map<String, String>
             "--enable-native-access=ALL-UNNAMED",
             "--sun-misc-unsafe-memory-access=allow",
             "-cp",
-            root.resolve("kvserver/target/dist/lib/kvorum.jar").toString(),
+            root.resolve("cli/target/dist/lib/kvorum.jar").toString(),
             "io.kvorum.cli.ctl.Main"),
         directory,
         Map.of());

@@ -32,7 +32,7 @@ class FileModesTest {
         new ArrayList<>(
             List.of(
                 "env",
-                "KVORUM_HOME=" + ROOT.resolve("kvserver/target/dist").toAbsolutePath(),
+                "KVORUM_HOME=" + ROOT.resolve("cli/target/dist").toAbsolutePath(),
                 "KVORUM_JAVA_HOME=" + System.getProperty("java.home"),
                 "KVORUM_JAVA_OPTS=-XX:TieredStopAtLevel=1",
                 ROOT.resolve("deploy/distribution/kvorum").toAbsolutePath().toString()));

@@ -140,7 +140,7 @@ final class Testbed implements AutoCloseable {
     Path root = Path.of(System.getProperty("kvorum.root", ".")).toAbsolutePath();
     return List.of(
         "env",
-        "KVORUM_HOME=" + root.resolve("kvserver/target/dist"),
+        "KVORUM_HOME=" + root.resolve("cli/target/dist"),
         "KVORUM_JAVA_HOME=" + System.getProperty("java.home"),
         "KVORUM_JAVA_OPTS=-Xmx%dm %s".formatted(options.memoryMib() / 4, options.jvmOptions()),
         root.resolve("deploy/distribution/kvorum").toString(),

@@ -1,8 +1,4 @@
-/// Writes log lines: one JSON object per line, as etcd's operators and tests expect, or text
-/// separated by tabs for people.
-///
-/// All code logs through SLF4J, and only this package uses Logback.
-/// [io.kvorum.server.logging.LogSetup] sets it up once, before a member starts.
+/// Reports startup steps that take unusually long.
 @NullMarked
 package io.kvorum.server.logging;
 

@@ -1,4 +1,4 @@
-package io.kvorum.server.transport;
+package io.kvorum.cli.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;

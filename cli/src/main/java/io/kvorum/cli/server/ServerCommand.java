@@ -1,7 +1,11 @@
-package io.kvorum.server;
+package io.kvorum.cli.server;
 
 import io.kvorum.cli.ctl.DnsCache;
+import io.kvorum.cli.logging.LogFailure;
+import io.kvorum.cli.logging.LogSetup;
 import io.kvorum.mvcc.rocks.NativeLibrary;
+import io.kvorum.server.Member;
+import io.kvorum.server.StartFailure;
 import io.kvorum.server.config.CommandLine;
 import io.kvorum.server.config.MemberConfig;
 import io.kvorum.server.config.Notice;
@@ -9,10 +13,7 @@ import io.kvorum.server.config.ServerFlags;
 import io.kvorum.server.config.Words;
 import io.kvorum.server.data.DataFailure;
 import io.kvorum.server.discovery.DiscoveryFailure;
-import io.kvorum.server.logging.LogFailure;
-import io.kvorum.server.logging.LogSetup;
 import io.kvorum.server.transport.NetworkMemory;
-import io.kvorum.server.transport.ServiceManager;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -24,13 +25,13 @@ import org.slf4j.spi.LoggingEventBuilder;
 /// The command line of a member: reads the settings, starts a [Member], and stops it on SIGTERM and
 /// SIGINT. Exit codes are etcd's: 1 for settings or an environment that cannot be used, 2 for flags
 /// that cannot be read, 128 + n after signal n.
-public final class Main {
-  private static final Logger log = LoggerFactory.getLogger(Main.class);
+public final class ServerCommand {
+  private static final Logger log = LoggerFactory.getLogger(ServerCommand.class);
 
   /// How long a shutdown may take in addition to the request timeout, for which calls are drained.
   private static final Duration SHUTDOWN_GRACE = Duration.ofSeconds(10);
 
-  private Main() {}
+  private ServerCommand() {}
 
   public static void main(String[] arguments) {
     DnsCache.disable();
@@ -42,7 +43,7 @@ public final class Main {
       }
       case CommandLine.Refuse(var logging, var notices, var reason) -> {
         setUpLogging(logging);
-        notices.forEach(Main::say);
+        notices.forEach(ServerCommand::say);
         say(reason);
         System.exit(1);
       }
@@ -52,7 +53,7 @@ public final class Main {
         log.atInfo()
             .addKeyValue("args", ServerFlags.withoutSecrets(List.of(arguments)))
             .log("Running: ");
-        notices.forEach(Main::say);
+        notices.forEach(ServerCommand::say);
         run(config);
       }
     }

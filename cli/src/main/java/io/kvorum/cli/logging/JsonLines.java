@@ -1,4 +1,4 @@
-package io.kvorum.server.logging;
+package io.kvorum.cli.logging;
 
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.encoder.EncoderBase;

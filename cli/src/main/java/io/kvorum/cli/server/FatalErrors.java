@@ -1,10 +1,11 @@
-package io.kvorum.server;
+package io.kvorum.cli.server;
 
 import io.kvorum.invariant.InvariantViolation;
 import io.kvorum.mvcc.rocks.StorageFailure;
 import io.kvorum.mvcc.rocks.StoreUnusable;
 import io.kvorum.raft.LogRolledBack;
 import io.kvorum.raft.log.UnusableLogException;
+import io.kvorum.server.StartFailure;
 import io.kvorum.server.command.ProgramOutdated;
 import java.io.IOException;
 import java.util.concurrent.atomic.AtomicBoolean;

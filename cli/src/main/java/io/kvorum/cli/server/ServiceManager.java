@@ -1,4 +1,4 @@
-package io.kvorum.server.transport;
+package io.kvorum.cli.server;
 
 import io.netty.channel.epoll.Epoll;
 import io.netty.channel.unix.Socket;
@@ -11,14 +11,14 @@ import org.slf4j.LoggerFactory;
 
 /// Notifies the service manager that has started this process and waits until it serves. That is
 /// systemd with `Type=notify`, or another one with the same protocol (`sd_notify(3)`).
-public final class ServiceManager {
+final class ServiceManager {
   private static final Logger log = LoggerFactory.getLogger(ServiceManager.class);
 
   private ServiceManager() {}
 
   /// Reports that the member serves, if the environment names a socket for that. Netty's native
   /// code sends the message, because the JDK cannot send datagrams to a Unix domain socket.
-  public static void tellReady(Map<String, String> environment) {
+  static void tellReady(Map<String, String> environment) {
     String socket = environment.get("NOTIFY_SOCKET");
     if (socket == null || socket.isEmpty()) {
       return;

@@ -1,4 +1,4 @@
-package io.kvorum.server.logging;
+package io.kvorum.cli.logging;
 
 /// A log file cannot be written. The message tells the operator which one, and why.
 public final class LogFailure extends Exception {

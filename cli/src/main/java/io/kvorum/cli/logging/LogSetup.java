@@ -1,4 +1,4 @@
-package io.kvorum.server.logging;
+package io.kvorum.cli.logging;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;

@@ -1,4 +1,4 @@
-package io.kvorum.server;
+package io.kvorum.cli.snapshot;
 
 import java.io.PrintStream;
 import java.util.concurrent.TimeUnit;

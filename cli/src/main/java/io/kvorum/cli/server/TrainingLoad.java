@@ -1,4 +1,4 @@
-package io.kvorum.server;
+package io.kvorum.cli.server;
 
 import com.google.protobuf.ByteString;
 import io.grpc.Channel;

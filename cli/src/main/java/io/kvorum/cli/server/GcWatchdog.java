@@ -1,4 +1,4 @@
-package io.kvorum.server;
+package io.kvorum.cli.server;
 
 import java.lang.management.GarbageCollectorMXBean;
 import java.lang.management.ManagementFactory;

@@ -1,4 +1,4 @@
-package io.kvorum.server;
+package io.kvorum.cli.snapshot;
 
 import io.kvorum.cli.ctl.flag.Flag;
 import io.kvorum.cli.ctl.flag.FlagSyntax;
@@ -97,7 +97,7 @@ public final class SnapshotCommand {
   }
 
   /// Returns the exit status.
-  static int run(List<String> arguments) {
+  public static int run(List<String> arguments) {
     try {
       Given given = FlagSyntax.parse(arguments, FLAGS);
       String command = given.words().isEmpty() ? "" : given.words().getFirst();

@@ -1,4 +1,4 @@
-package io.kvorum.server.logging;
+package io.kvorum.cli.logging;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;

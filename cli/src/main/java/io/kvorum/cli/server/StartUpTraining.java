@@ -1,14 +1,16 @@
-package io.kvorum.server;
+package io.kvorum.cli.server;
 
 import io.grpc.Channel;
 import io.grpc.Grpc;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
+import io.kvorum.cli.snapshot.SnapshotCommand;
 import io.kvorum.proto.etcd.ClusterGrpc;
 import io.kvorum.proto.etcd.MaintenanceGrpc;
 import io.kvorum.proto.etcd.MemberAddRequest;
 import io.kvorum.proto.etcd.SnapshotRequest;
 import io.kvorum.proto.etcd.SnapshotResponse;
+import io.kvorum.server.Member;
 import io.kvorum.server.config.CommandLine;
 import io.kvorum.server.config.MemberConfig;
 import io.kvorum.server.config.ServerFlags;
@@ -53,7 +55,7 @@ public final class StartUpTraining {
     List<String> flags = new ArrayList<>(first.flags("new", first.founder()));
     flags.add("--listen-client-urls=" + first.url() + "," + encrypted);
     flags.add("--auto-tls");
-    Main.main(flags.toArray(String[]::new));
+    ServerCommand.main(flags.toArray(String[]::new));
     var _ = ServerFlags.defaultHost(); // a member that starts without flags calls it as well
     askOverHttp(first.url());
     trustAnyServer();

@@ -1,4 +1,4 @@
-package io.kvorum.server;
+package io.kvorum.cli.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -32,7 +32,7 @@ class GcWatchdogTest {
   void runningMember_heapAlmostFullOfLiveObjects_logsWhyAndExits(@TempDir Path directory)
       throws Exception {
     Path output = directory.resolve("output");
-    String client = "http://127.0.0.1:" + Ports.free();
+    String client = "http://127.0.0.1:0";
     Process process =
         new ProcessBuilder(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
@@ -47,7 +47,7 @@ class GcWatchdogTest {
                 "--data-dir=" + directory.resolve("data"),
                 "--listen-client-urls=" + client,
                 "--advertise-client-urls=" + client,
-                "--listen-peer-urls=http://127.0.0.1:" + Ports.free())
+                "--listen-peer-urls=http://127.0.0.1:0")
             .redirectErrorStream(true)
             .redirectOutput(output.toFile())
             .start();
@@ -67,7 +67,7 @@ class GcWatchdogTest {
     private Leak() {}
 
     public static void main(String[] flags) {
-      Main.main(flags);
+      ServerCommand.main(flags);
       Runtime heap = Runtime.getRuntime();
       Queue<Object> live = new ConcurrentLinkedQueue<>();
       do {
