@@ -259,7 +259,7 @@ final class ClientApi {
                 threads.clock(), jitter::nextDouble, config.requests().watchProgressInterval()),
             WatchService.Sending.of(config.requests(), threads.nanoClock()),
             access);
-    threads.every(TICK_MILLIS, _ -> service.tick());
+    threads.every(TICK_MILLIS, nowNanos -> service.tick());
     return service;
   }
 
@@ -311,7 +311,7 @@ final class ClientApi {
     SnapshotDownloads snapshots =
         new SnapshotDownloads(
             backups, threads.backups(), threads.loops(), threads.nanoClock(), metrics.backups());
-    threads.every(SLOW_TICK_MILLIS, _ -> snapshots.tick());
+    threads.every(SLOW_TICK_MILLIS, nowNanos -> snapshots.tick());
     return new MaintenanceService(
         writes,
         new StatusReport(
@@ -332,8 +332,8 @@ final class ClientApi {
   void startTimers() {
     threads.every(
         config.consensus().electionTimeout().toMillis(),
-        _ -> leaderStreams.electionTimeoutElapsed());
-    threads.every(TICK_MILLIS, _ -> budget.tick());
+        nowNanos -> leaderStreams.electionTimeoutElapsed());
+    threads.every(TICK_MILLIS, nowNanos -> budget.tick());
     config.storage().backups().ifPresent(this::scheduleBackups);
     compactionSchedule()
         .ifPresent(

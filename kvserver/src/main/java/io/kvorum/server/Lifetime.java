@@ -73,10 +73,10 @@ class Lifetime implements Thread.UncaughtExceptionHandler, AutoCloseable {
   ///
   /// @return the argument
   <T> CompletableFuture<T> orFailure(CompletableFuture<T> result) {
-    var _ =
+    var unused =
         failure.whenComplete(
-            (_, cause) -> {
-              var _ = result.completeExceptionally(cause);
+            (value, cause) -> {
+              result.completeExceptionally(cause);
             });
     return result;
   }

@@ -116,7 +116,8 @@ public final class Member implements AutoCloseable {
   }
 
   private MemberFiles openFiles() throws StartFailure {
-    try (var _ = StartupWait.begin("the data directory to be opened or bootstrapped")) {
+    StartupWait wait = StartupWait.begin("the data directory to be opened or bootstrapped");
+    try (wait) {
       return MemberFiles.open(config, logOptions());
     } catch (DataFailure e) {
       throw new StartFailure(e);
@@ -139,7 +140,8 @@ public final class Member implements AutoCloseable {
     lifetime.add(cluster);
     lifetime.add(clients);
     lifetime.add(this::stepBack);
-    try (var _ = StartupWait.begin("the log to be replayed")) {
+    StartupWait wait = StartupWait.begin("the log to be replayed");
+    try (wait) {
       replica.awaitCommitted();
     }
     replica.open(cluster.answers());
@@ -172,9 +174,10 @@ public final class Member implements AutoCloseable {
             replica.proposals(),
             replica::clusterState,
             (task, delay) -> {
-              var _ = threads.clock().schedule(task, delay.toNanos(), TimeUnit.NANOSECONDS);
+              var unused = threads.clock().schedule(task, delay.toNanos(), TimeUnit.NANOSECONDS);
             });
-    try (var _ = StartupWait.begin("a leader, and for this member to catch up with it")) {
+    StartupWait wait = StartupWait.begin("a leader, and for this member to catch up with it");
+    try (wait) {
       awaitJoined(lifetime.orFailure(announcement.make()));
     } catch (ExecutionException e) {
       throw new StartFailure(e);

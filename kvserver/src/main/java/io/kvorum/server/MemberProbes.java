@@ -58,7 +58,7 @@ record MemberProbes(
   @Override
   public void readLocally(Consumer<Optional<String>> outcome) {
     try (ReadTxn txn = store.read()) {
-      var _ = txn.range(ONE_KEY, 0);
+      txn.range(ONE_KEY, 0);
       outcome.accept(Optional.empty());
     } catch (StorageFailure | IllegalStateException e) {
       outcome.accept(Optional.of(String.valueOf(e.getMessage())));

@@ -122,7 +122,7 @@ final class MemberThreads {
             lifetime.fail(e);
           }
         };
-    var _ = clock.scheduleAtFixedRate(guarded, millis, millis, TimeUnit.MILLISECONDS);
+    var unused = clock.scheduleAtFixedRate(guarded, millis, millis, TimeUnit.MILLISECONDS);
   }
 
   void endClock() {
@@ -134,7 +134,7 @@ final class MemberThreads {
   private static void end(ExecutorService threads) {
     threads.shutdownNow();
     try {
-      var _ = threads.awaitTermination(END_SECONDS, TimeUnit.SECONDS);
+      threads.awaitTermination(END_SECONDS, TimeUnit.SECONDS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }

@@ -69,7 +69,8 @@ final class StartChecks {
         || replica.files().isFirstBoot()) {
       return;
     }
-    try (var _ = StartupWait.begin("the peers' hashes for the initial corruption check")) {
+    StartupWait wait = StartupWait.begin("the peers' hashes for the initial corruption check");
+    try (wait) {
       awaitConnections();
       log.atInfo()
           .addKeyValue("local-member-id", replica.self())

@@ -167,7 +167,7 @@ public final class ApplyBatch {
     do {
       pause();
       KeyChunk chunk = new KeyChunk(condition);
-      var _ = LeaseTable.allAttached(view.rows, leaseId, after, chunk);
+      LeaseTable.allAttached(view.rows, leaseId, after, chunk);
       if (chunk.hasFailed) {
         return false;
       }

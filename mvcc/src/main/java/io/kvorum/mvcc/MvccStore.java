@@ -1,5 +1,6 @@
 package io.kvorum.mvcc;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.kvorum.invariant.Invariant;
@@ -373,6 +374,7 @@ public final class MvccStore implements AutoCloseable {
   /// Deletes what the compaction at `revision` has made unreadable: flushes the state, drops
   /// history files, and purges tombstones as a part of the applier's next commits. Completes when
   /// all of this is done.
+  @CanIgnoreReturnValue
   public CompletableFuture<Void> compactPhysically(long revision) {
     Invariant.check(revision <= compacted, "%d is not compacted yet", revision);
     return files.compact();
@@ -475,8 +477,10 @@ public final class MvccStore implements AutoCloseable {
       return;
     }
     closed = true;
-    try (StateDb _ = view.db;
-        ApplierView _ = view) {
+    ApplierView last = view;
+    StateDb db = last.db;
+    try (db;
+        last) {
       try (files) {
         purges.close();
         replacedAreClosed.join();

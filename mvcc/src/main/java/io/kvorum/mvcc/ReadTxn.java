@@ -137,13 +137,12 @@ public final class ReadTxn implements AutoCloseable {
 
   /// Visits the keys that are attached to a lease, in key order.
   public void forEachAttached(long leaseId, Consumer<ByteString> visitor) {
-    boolean _ =
-        allAttached(
-            leaseId,
-            key -> {
-              visitor.accept(key);
-              return true;
-            });
+    allAttached(
+        leaseId,
+        key -> {
+          visitor.accept(key);
+          return true;
+        });
   }
 
   /// Whether `condition` holds for every key that is attached to a lease.

@@ -61,14 +61,14 @@ final class StateFiles implements AutoCloseable {
     this.newest = newest;
     this.failures = failures;
     this.durableIndex = durableIndex;
-    var _ =
+    var unused =
         thread.scheduleWithFixedDelay(
             this::checkBackgroundErrors, ERROR_POLL_SECONDS, ERROR_POLL_SECONDS, TimeUnit.SECONDS);
   }
 
   /// Without this, an idle store would not notice a failed compaction before its next write.
   private void checkBackgroundErrors() {
-    attempt(() -> onNewest((db, _) -> db.checkBackgroundErrors()), new CompletableFuture<>());
+    attempt(() -> onNewest((db, ignored) -> db.checkBackgroundErrors()), new CompletableFuture<>());
   }
 
   void onDurable(LongConsumer listener) {
@@ -162,12 +162,12 @@ final class StateFiles implements AutoCloseable {
   /// Rewrites all files after the next commit. Files keep everything that the published state can
   /// read, so rows that were removed before can only be left out after that commit.
   private void rewriteAfterCommit(CompletableFuture<Void> done) {
-    Slice nothing = new Slice(_ -> {});
+    Slice nothing = new Slice(ignored -> {});
     after(
         nothing.done(),
         done,
         () -> {
-          onNewest((db, _) -> db.rewriteFiles());
+          onNewest((db, ignored) -> db.rewriteFiles());
           done.complete(null);
         });
     purges.offer(nothing);
@@ -262,7 +262,7 @@ final class StateFiles implements AutoCloseable {
     purging
         .thenRunAsync(() -> attempt(() -> beginPurge(durable, done), done), thread)
         .exceptionally(refused -> fail(done, refused));
-    purging = done.handle((_, _) -> null);
+    purging = done.handle((result, failure) -> null);
   }
 
   private void beginPurge(StateRecord durable, CompletableFuture<Void> done) {
@@ -292,7 +292,7 @@ final class StateFiles implements AutoCloseable {
   private void after(CompletableFuture<Void> before, CompletableFuture<Void> done, Runnable next) {
     before
         .whenCompleteAsync(
-            (_, failed) -> {
+            (result, failed) -> {
               if (failed == null) {
                 attempt(next, done);
               } else {

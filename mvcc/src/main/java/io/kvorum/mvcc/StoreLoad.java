@@ -108,7 +108,7 @@ public final class StoreLoad implements AutoCloseable {
     totals.head = at.main();
     StoredRecord live = keys.live(key);
     if (live != null) {
-      var _ = keys.delete(key.toByteArray(), live, at);
+      keys.delete(key.toByteArray(), live, at);
     }
     return live != null;
   }

@@ -40,43 +40,42 @@ enum Admission {
     RaftMessage message = envelope.message();
     if (envelope.term() < term) {
       return switch (message) {
-        case FromLeader _ -> ANSWER_OUTDATED;
-        case PreVoteRequest _ -> REFUSE_PRE_VOTE;
-        case ForwardedProposal _ -> REFUSE_PROPOSAL;
-        case ForwardedProposalRefused _ -> ACCEPT; // true in any term
-        case PreVoteReply _ -> LEARN_COMMIT;
-        case VoteRequest _,
-            VoteReply _,
-            AppendReply _,
-            HeartbeatReply _,
-            TimeoutNow _,
-            ForwardedTransfer _,
-            ReadIndexRequest _,
-            ReadIndexReply _,
-            ReadIndexRefused _ ->
-            IGNORE;
+        case FromLeader fromLeader -> ANSWER_OUTDATED;
+        case PreVoteRequest request -> REFUSE_PRE_VOTE;
+        case ForwardedProposal proposal -> REFUSE_PROPOSAL;
+        case ForwardedProposalRefused refused -> ACCEPT; // true in any term
+        case PreVoteReply reply -> LEARN_COMMIT;
+        case VoteRequest request -> IGNORE;
+        case VoteReply reply -> IGNORE;
+        case AppendReply reply -> IGNORE;
+        case HeartbeatReply reply -> IGNORE;
+        case TimeoutNow timeoutNow -> IGNORE;
+        case ForwardedTransfer transfer -> IGNORE;
+        case ReadIndexRequest request -> IGNORE;
+        case ReadIndexReply reply -> IGNORE;
+        case ReadIndexRefused refused -> IGNORE;
       };
     }
     if (envelope.term() == term) {
       return ACCEPT;
     }
     return switch (message) {
-      case PreVoteRequest _ -> isLeaderAlive ? IGNORE : ACCEPT;
-      case VoteRequest(_, _, var cause) ->
+      case PreVoteRequest request -> isLeaderAlive ? IGNORE : ACCEPT;
+      case VoteRequest(var last, var committed, var cause) ->
           isLeaderAlive && cause == Cause.TIMEOUT ? IGNORE : ENTER_TERM;
-      case PreVoteReply(var answer, _) -> answer == Answer.GRANTED ? ACCEPT : ENTER_TERM;
-      case FromLeader _,
-          AppendReply _,
-          HeartbeatReply _,
-          VoteReply _,
-          TimeoutNow _,
-          ForwardedTransfer _,
-          ForwardedProposal _,
-          ForwardedProposalRefused _,
-          ReadIndexRequest _,
-          ReadIndexReply _,
-          ReadIndexRefused _ ->
-          ENTER_TERM;
+      case PreVoteReply(var answer, var committed) ->
+          answer == Answer.GRANTED ? ACCEPT : ENTER_TERM;
+      case FromLeader fromLeader -> ENTER_TERM;
+      case AppendReply reply -> ENTER_TERM;
+      case HeartbeatReply reply -> ENTER_TERM;
+      case VoteReply reply -> ENTER_TERM;
+      case TimeoutNow timeoutNow -> ENTER_TERM;
+      case ForwardedTransfer transfer -> ENTER_TERM;
+      case ForwardedProposal proposal -> ENTER_TERM;
+      case ForwardedProposalRefused refused -> ENTER_TERM;
+      case ReadIndexRequest request -> ENTER_TERM;
+      case ReadIndexReply reply -> ENTER_TERM;
+      case ReadIndexRefused refused -> ENTER_TERM;
     };
   }
 }

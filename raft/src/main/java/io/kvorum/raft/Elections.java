@@ -63,7 +63,7 @@ final class Elections {
   /// Whether this member leads or has heard from its leader within the election timeout.
   private boolean hearsLeader() {
     return switch (role) {
-      case Leader _ -> true;
+      case Leader leader -> true;
       case Electable waiting ->
           waiting.leader().isPresent() && waiting.timer().isWithinElectionTimeout();
     };
@@ -226,7 +226,7 @@ final class Elections {
   void preVoteAnswered(MemberId voter, long term, PreVoteReply reply) {
     learnCommit(reply.committed());
     boolean answersThisRound = reply.answer() == Answer.REFUSED || term == state.term() + 1;
-    if (role instanceof PreCandidate(var tally, _) && answersThisRound) {
+    if (role instanceof PreCandidate(var tally, var timer) && answersThisRound) {
       tally.record(voter, reply.answer());
       countPreVotes(tally);
     }
@@ -256,7 +256,7 @@ final class Elections {
 
   void voteAnswered(MemberId voter, VoteReply reply) {
     learnCommit(reply.committed());
-    if (role instanceof Candidate(var tally, _)) {
+    if (role instanceof Candidate(var tally, var timer)) {
       tally.record(voter, reply.answer());
       switch (tally.outcome(state.quorum())) {
         case WON -> become(new Leader(state));
@@ -286,7 +286,7 @@ final class Elections {
   private void becomeFollower() {
     ElectionTimer timer =
         switch (role) {
-          case Leader _ -> newTimer();
+          case Leader leader -> newTimer();
           case Electable waiting -> waiting.timer().redrawn();
         };
     become(new Follower(Optional.empty(), timer));
@@ -301,7 +301,8 @@ final class Elections {
           follower
               .forwardedReads()
               .forEach(token -> state.effects().decideRead(new ReadVerdict.Aborted(token)));
-      case PreCandidate _, Candidate _ -> {}
+      case PreCandidate preCandidate -> {}
+      case Candidate candidate -> {}
     }
     role = next;
     reachedSinceStart = null;

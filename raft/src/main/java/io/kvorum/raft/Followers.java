@@ -41,7 +41,7 @@ final class Followers {
     for (MemberId member : members) {
       if (!member.equals(state.self())) {
         progress.computeIfAbsent(
-            member, _ -> new FollowerProgress(state.options(), state.log().lastIndex() + 1));
+            member, key -> new FollowerProgress(state.options(), state.log().lastIndex() + 1));
       }
     }
   }

@@ -176,13 +176,13 @@ public final class RaftCore {
       case ANSWER_OUTDATED -> state.send(envelope.from(), new AppendReply.Outdated());
       case REFUSE_PRE_VOTE -> elections.refusePreVote(envelope.from());
       case REFUSE_PROPOSAL -> {
-        if (envelope.message() instanceof ForwardedProposal(var token, _)) {
+        if (envelope.message() instanceof ForwardedProposal(var token, var payload)) {
           state.send(
               envelope.from(), new ForwardedProposalRefused(token, ProposalRefusal.NOT_LEADER));
         }
       }
       case LEARN_COMMIT -> {
-        if (envelope.message() instanceof PreVoteReply(_, var committed)) {
+        if (envelope.message() instanceof PreVoteReply(var answer, var committed)) {
           elections.learnCommit(committed);
         }
       }
@@ -273,7 +273,7 @@ public final class RaftCore {
     Optional<ProposalRefusal> refusal =
         switch (elections.role()) {
           case Leader leader -> leader.propose(proposal.change(), proposal.payload());
-          case Role.Electable _ -> Optional.of(ProposalRefusal.NOT_LEADER);
+          case Role.Electable electable -> Optional.of(ProposalRefusal.NOT_LEADER);
         };
     refusal.ifPresent(why -> state.effects().refuse(proposal.token(), why));
   }

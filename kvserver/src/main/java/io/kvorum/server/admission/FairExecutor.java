@@ -47,7 +47,7 @@ public final class FairExecutor implements Executor {
     call.retain();
     call.connection().taskQueued();
     synchronized (lock) {
-      var _ = queue.add(call.client(), new Task(call, task));
+      queue.add(call.client(), new Task(call, task));
     }
     threads.execute(this::runNext);
   }

@@ -50,7 +50,7 @@ public final class FairLimiter {
     synchronized (lock) {
       if (inFlight >= capacity || !queue.isEmpty()) {
         call.retain();
-        var _ = queue.add(call.client(), new Waiter(call, cost, operation, nanoClock.getAsLong()));
+        queue.add(call.client(), new Waiter(call, cost, operation, nanoClock.getAsLong()));
         return;
       }
       inFlight += cost;

@@ -128,7 +128,7 @@ public final class FairQueue<T> {
     }
 
     Flow activate(Object childKey) {
-      Flow child = children.computeIfAbsent(childKey, _ -> new Flow(this, childKey));
+      Flow child = children.computeIfAbsent(childKey, key -> new Flow(this, childKey));
       if (child.waiting == 0) {
         reorder(child, Math.max(child.service, virtualTime));
       }

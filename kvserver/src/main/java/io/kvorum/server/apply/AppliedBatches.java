@@ -131,7 +131,7 @@ final class AppliedBatches {
     publish(commit(batch, clock), answered);
     if (store.compactedRevision() > compactedBefore) {
       // A failure reaches the member through MvccStore.onFailure.
-      var _ = store.compactPhysically(store.compactedRevision());
+      store.compactPhysically(store.compactedRevision());
     }
   }
 

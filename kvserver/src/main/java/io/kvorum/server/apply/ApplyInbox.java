@@ -133,7 +133,7 @@ final class ApplyInbox implements Executor {
 
   @Override
   public void execute(Runnable task) {
-    put(_ -> task.run());
+    put(nowNanos -> task.run());
   }
 
   /// Takes everything that is queued. If nothing is, it waits for at most `waitNanos`. Only the

@@ -75,7 +75,7 @@ final class AuthCommands {
   /// [LeaseWriters] knows most of the answers.
   private Optional<AuthRefusal> refusal(
       Requester requester, RequiredAccess.Keys access, LeasedKeys leased) {
-    String user = requester instanceof Requester.User(var name, _) ? name : "";
+    String user = requester instanceof Requester.User(var name, var authRevision) ? name : "";
     Optional<AuthRefusal> refusal =
         state.refusal(
             requester,
@@ -184,7 +184,7 @@ final class AuthCommands {
   private static ByteString hashIn(String base64) {
     try {
       return ByteString.copyFrom(Base64.getDecoder().decode(base64));
-    } catch (IllegalArgumentException _) {
+    } catch (IllegalArgumentException e) {
       return ByteString.EMPTY;
     }
   }

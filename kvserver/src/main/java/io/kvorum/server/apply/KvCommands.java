@@ -37,7 +37,7 @@ final class KvCommands {
     WriteTxn txn = execution.batch().write();
     Optional<Rejection> refused = check(request, txn);
     if (refused.isPresent()) {
-      var _ = txn.end();
+      txn.end();
       return new ApplyResult.Rejected(refused.get());
     }
     LateReads late = new LateReads(txn, execution.audience());

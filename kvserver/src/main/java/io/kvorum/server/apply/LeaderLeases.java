@@ -74,7 +74,8 @@ final class LeaderLeases {
         clears.add(new RemainingTtl(lease.id(), lease.generation(), 0));
         add(untilCleared, id, new Waiting(callback, nowNanos));
       }
-      case Renewal.ClearPending _ -> add(untilCleared, id, new Waiting(callback, nowNanos));
+      case Renewal.ClearPending clearPending ->
+          add(untilCleared, id, new Waiting(callback, nowNanos));
       case Renewal.Expired() -> add(untilRevoked, id, new Waiting(callback, nowNanos));
       case Renewal.Unknown() -> callback.answered(new KeepAlive.Gone());
     }
@@ -179,7 +180,7 @@ final class LeaderLeases {
   }
 
   private static void add(Map<LeaseId, List<Waiting>> all, LeaseId id, Waiting waiting) {
-    all.computeIfAbsent(id, _ -> new ArrayList<>()).add(waiting);
+    all.computeIfAbsent(id, key -> new ArrayList<>()).add(waiting);
   }
 
   private static List<Waiting> take(Map<LeaseId, List<Waiting>> all, LeaseId id) {
@@ -223,15 +224,15 @@ final class LeaderLeases {
 
     private static LeaseFailure reason(ProposalFailure failure) {
       return switch (failure) {
-        case ProposalFailure.NoLeader _ -> LeaseFailure.NO_LEADER;
-        case ProposalFailure.TooManyRequests _,
-            ProposalFailure.RequestTooLarge _,
-            ProposalFailure.MembersOutdated _,
-            ProposalFailure.ChangeRefused _ ->
-            LeaseFailure.TOO_MANY_REQUESTS;
-        case ProposalFailure.StoppedBefore _, ProposalFailure.StoppedAfter _ ->
-            LeaseFailure.STOPPED;
-        case ProposalFailure.TimedOut _, ProposalFailure.Overtaken _ -> LeaseFailure.TIMED_OUT;
+        case ProposalFailure.NoLeader noLeader -> LeaseFailure.NO_LEADER;
+        case ProposalFailure.TooManyRequests requests -> LeaseFailure.TOO_MANY_REQUESTS;
+        case ProposalFailure.RequestTooLarge requestTooLarge -> LeaseFailure.TOO_MANY_REQUESTS;
+        case ProposalFailure.MembersOutdated outdated -> LeaseFailure.TOO_MANY_REQUESTS;
+        case ProposalFailure.ChangeRefused changeRefused -> LeaseFailure.TOO_MANY_REQUESTS;
+        case ProposalFailure.StoppedBefore stoppedBefore -> LeaseFailure.STOPPED;
+        case ProposalFailure.StoppedAfter stoppedAfter -> LeaseFailure.STOPPED;
+        case ProposalFailure.TimedOut timedOut -> LeaseFailure.TIMED_OUT;
+        case ProposalFailure.Overtaken overtaken -> LeaseFailure.TIMED_OUT;
       };
     }
   }

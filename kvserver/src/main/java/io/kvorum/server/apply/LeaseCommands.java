@@ -108,7 +108,7 @@ final class LeaseCommands {
         LeaseGeneration generation = new LeaseGeneration(expired.getGeneration());
         if (leases.find(id).filter(lease -> lease.generation().equals(generation)).isPresent()
             && revoked.add(id)) {
-          var _ = deleteKeys(id, execution);
+          deleteKeys(id, execution);
         }
       }
       revoked.forEach(id -> forget(id, execution));
@@ -159,7 +159,7 @@ final class LeaseCommands {
   }
 
   private void forget(LeaseId id, Execution execution) {
-    var _ = leases.revoke(id);
+    leases.revoke(id);
     execution.batch().removeLease(id.value());
     leader.ifPresent(leading -> leading.revoked(id));
   }

@@ -154,7 +154,7 @@ final class LeaseKeeper {
       serveNow(request, nowNanos);
     } else if (hasRoom(waitingForEntries, request)) {
       waitingForEntries.add(new Postponed(request, ahead.get().index()));
-      if (request instanceof LeaderRequest.Renew(var lease, _, _)) {
+      if (request instanceof LeaderRequest.Renew(var lease, var callback, var arrivedNanos)) {
         // A pending revoke may still be denied, so the lease must not expire in the meantime.
         leases.leader().ifPresent(leader -> leader.extend(lease, nowNanos));
       }
@@ -175,8 +175,10 @@ final class LeaseKeeper {
   /// Whether the answer is the same before and after the entries that are not published yet.
   private static boolean isCertain(LeaderRequest request, CommittedAhead ahead) {
     return switch (request) {
-      case LeaderRequest.Renew(var lease, _, _) -> ahead.staysAlive(lease);
-      case LeaderRequest.TellTime(var lease, _, _) -> ahead.staysAlive(lease);
+      case LeaderRequest.Renew(var lease, var callback, var arrivedNanos) ->
+          ahead.staysAlive(lease);
+      case LeaderRequest.TellTime(var lease, var callback, var arrivedNanos) ->
+          ahead.staysAlive(lease);
     };
   }
 
@@ -190,9 +192,9 @@ final class LeaseKeeper {
 
   private void answer(LeaderRequest request, LeaderLeases leader, long nowNanos) {
     switch (request) {
-      case LeaderRequest.Renew(var lease, var callback, _) ->
+      case LeaderRequest.Renew(var lease, var callback, var arrivedNanos) ->
           leader.keepAlive(lease, callback, nowNanos);
-      case LeaderRequest.TellTime(var id, var callback, _) -> {
+      case LeaderRequest.TellTime(var id, var callback, var arrivedNanos) -> {
         OptionalLong remaining = leader.deadlines().remainingSeconds(id, nowNanos);
         Optional<Lease> lease = leases.all().find(id);
         callback.answered(

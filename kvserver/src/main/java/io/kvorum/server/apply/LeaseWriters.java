@@ -34,7 +34,7 @@ final class LeaseWriters {
     if (known.size() >= MAX_LEASES) {
       known.clear();
     }
-    known.computeIfAbsent(lease, _ -> new TreeSet<>()).add(user);
+    known.computeIfAbsent(lease, key -> new TreeSet<>()).add(user);
     return true;
   }
 

@@ -64,7 +64,7 @@ public final class LocalLessor implements Lessor {
 
   @Override
   public void leases(Executor loop, Callback<List<ListedLease>> callback) {
-    ask(loop, callback, _ -> answer(loop, callback, leases.list()));
+    ask(loop, callback, ignored -> answer(loop, callback, leases.list()));
   }
 
   private void asLeader(Executor loop, Callback<?> callback, LongConsumer requestInTerm) {

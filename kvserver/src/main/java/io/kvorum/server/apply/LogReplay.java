@@ -25,12 +25,11 @@ public final class LogReplay {
     for (Entry entry : entries) {
       ApplyBatch batch = store.newBatch();
       if (!entry.payload().isEmpty()) {
-        var _ =
-            machine.execute(
-                CommandCodec.decode(entry.payload()),
-                new Execution(batch, entry.id(), Audience.NOBODY, () -> 0));
+        machine.execute(
+            CommandCodec.decode(entry.payload()),
+            new Execution(batch, entry.id(), Audience.NOBODY, () -> 0));
       }
-      var _ = batch.commit(entry.index(), entry.id().term());
+      batch.commit(entry.index(), entry.id().term());
     }
   }
 }

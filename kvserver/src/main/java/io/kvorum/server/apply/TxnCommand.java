@@ -46,7 +46,7 @@ final class TxnCommand {
         TxnPath.choose(request, new TxnCompares(request, txn::get, txn::cursor, batch::pause));
     Optional<Rejection> refused = check(path, batch, txn);
     if (refused.isPresent()) {
-      var _ = txn.end();
+      txn.end();
       return new ApplyResult.Rejected(refused.get());
     }
     LateReads late = new LateReads(txn, execution.audience());

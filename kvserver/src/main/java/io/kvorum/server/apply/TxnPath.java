@@ -61,7 +61,7 @@ record TxnPath(boolean succeeded, List<Step> steps) {
           steps.add(new Step.Operate(operation));
         }
       } else {
-        var _ = open.pop();
+        open.pop();
         if (open.isEmpty()) {
           return new TxnPath(succeeded, steps);
         }

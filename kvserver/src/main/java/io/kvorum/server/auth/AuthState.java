@@ -196,7 +196,7 @@ public final class AuthState {
 
   /// The name of a requester. Nobody has none, and neither have some certificates.
   private static String nameOf(Requester requester) {
-    return requester instanceof Requester.User(var name, _) ? name : "";
+    return requester instanceof Requester.User(var name, var authRevision) ? name : "";
   }
 
   private Optional<AuthRefusal> unlessRoot(Requester requester) {
@@ -260,7 +260,7 @@ public final class AuthState {
     return switch (use) {
       case KeyUse.InRange(var right, var range) ->
           (right == Right.READ ? account.readable() : account.writable()).containsAll(range);
-      case KeyUse.Attaching(_, var lease) ->
+      case KeyUse.Attaching(var attached, var lease) ->
           leased.all(lease, key -> account.has(Right.WRITE, key));
     };
   }
@@ -326,7 +326,7 @@ public final class AuthState {
   private NavigableMap<String, Account> merged(String role, NavigableMap<String, Role> next) {
     NavigableMap<String, Account> merged = new TreeMap<>(accounts);
     merged.replaceAll(
-        (_, account) ->
+        (name, account) ->
             account.user().getRolesList().contains(role) ? account(account.user(), next) : account);
     return merged;
   }

@@ -79,7 +79,7 @@ public final class SignedTokens implements Tokens {
             .clear() // a token must not choose the algorithm
             .add(algorithm)
             .and()
-            .keyLocator(_ -> keys.checking())
+            .keyLocator(header -> keys.checking())
             .clock(() -> Date.from(now()))
             .build();
   }
@@ -133,7 +133,7 @@ public final class SignedTokens implements Tokens {
   private void checkKeys() throws InvalidKeyException {
     Optional<String> own = issue(new Requester.User(AuthState.ROOT, 0));
     try {
-      var _ = parser.parseSignedClaims(own.orElseGet(this::unsigned));
+      parser.parseSignedClaims(own.orElseGet(this::unsigned));
     } catch (SignatureException e) {
       if (own.isPresent()) {
         throw new InvalidKeyException("auth: public and private keys don't match", e);
@@ -216,7 +216,7 @@ public final class SignedTokens implements Tokens {
                   new Requester.User(user, revision.longValue()),
                   expiry == null ? Instant.MAX : expiry.toInstant()))
           : Optional.empty();
-    } catch (JwtException | IllegalArgumentException _) {
+    } catch (JwtException | IllegalArgumentException e) {
       return Optional.empty(); // malformed, expired, or not signed with our key
     }
   }

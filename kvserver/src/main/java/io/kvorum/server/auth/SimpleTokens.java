@@ -140,7 +140,7 @@ public final class SimpleTokens implements Tokens {
   /// @param index of the entry with the login
   public void issued(String user, ByteString secretHash, long index) {
     long nowNanos = nanoClock.getAsLong();
-    Deque<Issued> all = byUser.computeIfAbsent(user, _ -> new ArrayDeque<>());
+    Deque<Issued> all = byUser.computeIfAbsent(user, key -> new ArrayDeque<>());
     while (!all.isEmpty() && hasExpired(all.getFirst(), nowNanos)) {
       bySecretHash.remove(all.removeFirst().secretHash);
     }

@@ -138,7 +138,7 @@ public final class BackupFile implements AutoCloseable {
         throw new DamagedBackup("the file has become shorter while it was read");
       }
     }
-    var _ = piece.flip();
+    piece.flip();
   }
 
   private static MessageDigest sha256() {

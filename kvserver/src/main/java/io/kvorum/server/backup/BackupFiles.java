@@ -109,7 +109,9 @@ public final class BackupFiles {
   /// The newest backup that is not dated after `now`.
   Optional<Backup> newest(Instant now) throws IOException {
     return Files.isDirectory(directory)
-        ? all(now).stream().filter(it -> !it.writtenAt().isAfter(now)).reduce((_, later) -> later)
+        ? all(now).stream()
+            .filter(it -> !it.writtenAt().isAfter(now))
+            .reduce((first, later) -> later)
         : Optional.empty();
   }
 

@@ -90,7 +90,7 @@ final class BoltRows {
         }
       }
       return false;
-    } catch (InternalError _) { // how the JVM reports that a mapped file has lost its end
+    } catch (InternalError e) { // how the JVM reports that a mapped file has lost its end
       throw new DamagedBackup("the file has become shorter while it was read");
     }
   }

@@ -147,14 +147,14 @@ public final class RestoredStore {
   }
 
   private void commit() {
-    var _ = batch.commit(0, 0);
+    batch.commit(0, 0);
   }
 
   /// Restores the leases. Each row is a `leasepb.Lease`.
   private void restoreLeases(long grantIndex) throws DamagedBackup {
     file.forEach(
         Bucket.LEASE,
-        (_, value) -> {
+        (key, value) -> {
           UnknownFieldSet lease = BackupFile.parse(value, ANY_MESSAGE);
           long id = number(lease, 1);
           long ttlSeconds = number(lease, 2);
@@ -178,13 +178,13 @@ public final class RestoredStore {
   private void restoreUsers() throws DamagedBackup {
     file.forEach(
         Bucket.AUTH_USERS,
-        (_, value) -> {
+        (key, value) -> {
           User user = BackupFile.parse(value, User.parser());
           batch.putAuth(AuthState.keyOfUser(user.getName().toStringUtf8()), user.toByteString());
         });
     file.forEach(
         Bucket.AUTH_ROLES,
-        (_, value) -> {
+        (key, value) -> {
           Role role = BackupFile.parse(value, Role.parser());
           batch.putAuth(AuthState.keyOfRole(role.getName().toStringUtf8()), role.toByteString());
         });

@@ -115,7 +115,7 @@ public final class StoreBackups implements BackupSource {
       requireRoom(Files.getFileStore(temporary), neededBytes());
       Path place = Files.createTempDirectory(temporary, "backup-");
       try (StoreCheckpoint checkpoint = checkpointIn(place)) {
-        BoltWriter nowhere = new BoltWriter(pieces(target, _ -> {}));
+        BoltWriter nowhere = new BoltWriter(pieces(target, bytes -> {}));
         BoltWriter.Head head = new BackupContent(checkpoint, nowhere).write();
         turn.end(); // the target decides how long the rest takes
         return send(checkpoint, head, target);

@@ -51,7 +51,7 @@ public final class CallAnswers implements PeerHandler {
 
   @Override
   public void hash(long revision, Executor replies, Reply<PeerAnswer.Hash> reply) {
-    var _ =
+    var unused =
         hashes
             .apply(revision)
             .whenComplete(

@@ -79,9 +79,11 @@ public final class ChangeRoute {
           @Override
           public void failed(CallFailure failure) {
             switch (failure) {
-              case CallFailure.NotSent _, CallFailure.Refused _ ->
+              case CallFailure.NotSent notSent ->
                   proposals.refused(token, ProposalRefusal.NOT_LEADER);
-              case CallFailure.NoAnswer _ -> {} // the change may still be committed
+              case CallFailure.Refused refused ->
+                  proposals.refused(token, ProposalRefusal.NOT_LEADER);
+              case CallFailure.NoAnswer noAnswer -> {} // the change may still be committed
             }
           }
         });

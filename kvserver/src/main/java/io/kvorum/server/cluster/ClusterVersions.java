@@ -100,11 +100,11 @@ public final class ClusterVersions {
       return;
     }
     askedNanos = nowNanos;
-    var _ =
+    var unused =
         peers
             .ask(new PeerQuestion.Version(), INTERVAL)
             .thenAccept(this::decide)
-            .whenComplete((_, _) -> isUnderWay.set(false));
+            .whenComplete((result, failure) -> isUnderWay.set(false));
   }
 
   private void decide(NavigableMap<MemberId, Optional<PeerAnswer.Version>> said) {

@@ -43,11 +43,11 @@ public final class Connections {
 
   void disconnected(MemberId peer, Direction direction) {
     if (upTime(peer).isPresent()) {
-      missingSince.computeIfPresent(peer, (_, _) -> nanoClock.getAsLong());
+      missingSince.computeIfPresent(peer, (key, value) -> nanoClock.getAsLong());
     }
     since.computeIfPresent(
         peer,
-        (_, before) -> {
+        (key, before) -> {
           Map<Direction, Long> left = new EnumMap<>(before);
           left.remove(direction);
           return left.isEmpty() ? null : Map.copyOf(left);

@@ -76,7 +76,7 @@ public final class LeadershipMoves {
     }
     Move move = new Move(target, new CompletableFuture<>());
     open.add(move);
-    var _ = move.outcome().whenComplete((_, _) -> open.remove(move));
+    var unused = move.outcome().whenComplete((result, failure) -> open.remove(move));
     move.outcome().completeOnTimeout(Outcome.TIMED_OUT, patience.toMillis(), TimeUnit.MILLISECONDS);
     if (!raft.transferLeadership(lastToken.decrementAndGet(), target)) {
       move.outcome().complete(Outcome.TIMED_OUT);

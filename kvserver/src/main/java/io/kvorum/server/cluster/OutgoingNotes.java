@@ -91,7 +91,7 @@ final class OutgoingNotes {
 
   @GuardedBy("lock")
   private Waiting waitingFor(MemberId to) {
-    return waiting.computeIfAbsent(to, _ -> new Waiting());
+    return waiting.computeIfAbsent(to, key -> new Waiting());
   }
 
   private static final class Waiting {

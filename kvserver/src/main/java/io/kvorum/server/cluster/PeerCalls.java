@@ -108,7 +108,7 @@ public final class PeerCalls implements AutoCloseable {
       loop.execute(this::flush);
     }
     if (isClosed) {
-      failAll(_ -> true);
+      failAll(any -> true);
     }
   }
 
@@ -149,7 +149,7 @@ public final class PeerCalls implements AutoCloseable {
   @Override
   public void close() {
     isClosed = true;
-    failAll(_ -> true);
+    failAll(any -> true);
   }
 
   private void take(MemberId from, Answer answer, LoopTasks tasks) {

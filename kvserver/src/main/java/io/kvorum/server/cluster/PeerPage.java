@@ -76,7 +76,7 @@ record PeerPage(int status, Map<String, String> headers, String body) {
                   }
                 });
     try {
-      var _ = connection.get(patience.toMillis(), TimeUnit.MILLISECONDS);
+      connection.get(patience.toMillis(), TimeUnit.MILLISECONDS);
       if (isEncrypted) {
         await(progress.helloSent, page, FIRST_HANDSHAKE);
         await(progress.peerResponded, page, patience.plus(SERVER_HELLO));
@@ -91,9 +91,9 @@ record PeerPage(int status, Map<String, String> headers, String body) {
             .log("cannot ask a member over TLS");
       }
       return Optional.empty(); // the member is not running yet, or the URL is not a member's
-    } catch (TimeoutException _) {
+    } catch (TimeoutException ex) {
       return Optional.empty();
-    } catch (InterruptedException _) {
+    } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       return Optional.empty();
     } finally {
@@ -105,7 +105,7 @@ record PeerPage(int status, Map<String, String> headers, String body) {
   private static void await(
       CompletableFuture<Void> stage, CompletableFuture<PeerPage> page, Duration timeout)
       throws ExecutionException, InterruptedException, TimeoutException {
-    var _ = CompletableFuture.anyOf(stage, page).get(timeout.toMillis(), TimeUnit.MILLISECONDS);
+    CompletableFuture.anyOf(stage, page).get(timeout.toMillis(), TimeUnit.MILLISECONDS);
   }
 
   /// Tells from the reads of a TLS handshake which side it is waiting for.

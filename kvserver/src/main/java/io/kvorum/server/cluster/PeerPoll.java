@@ -37,7 +37,7 @@ public final class PeerPoll {
     }
     return CompletableFuture.allOf(asked.values().toArray(CompletableFuture[]::new))
         .thenApply(
-            _ -> {
+            ignored -> {
               NavigableMap<MemberId, Optional<A>> answers = new TreeMap<>();
               for (Map.Entry<MemberId, CompletableFuture<Optional<A>>> peer : asked.entrySet()) {
                 answers.put(peer.getKey(), peer.getValue().join());

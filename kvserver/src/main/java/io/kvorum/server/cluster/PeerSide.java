@@ -168,20 +168,17 @@ public final class PeerSide implements RaftPeers, AutoCloseable {
                   : new InetSocketAddress(url.host(), url.port()),
               url.scheme().isEncrypted() ? Traffic.ENCRYPTED : Traffic.PLAIN));
     }
-    var _ =
-        transport.listen(
-            addresses,
-            new PeerServer.Member(
-                    known,
-                    member -> cluster.get().isRemoved(member),
-                    this::received,
-                    (from, note) -> calls.noted(from, note, answers),
-                    path -> page(path, config, cluster.get()))
-                .withSnapshots(snapshots)
-                .withVoters(
-                    () ->
-                        ClusterState.votersOf(cluster.get().membership().getMembersList())
-                            .voters()));
+    transport.listen(
+        addresses,
+        new PeerServer.Member(
+                known,
+                member -> cluster.get().isRemoved(member),
+                this::received,
+                (from, note) -> calls.noted(from, note, answers),
+                path -> page(path, config, cluster.get()))
+            .withSnapshots(snapshots)
+            .withVoters(
+                () -> ClusterState.votersOf(cluster.get().membership().getMembersList()).voters()));
   }
 
   private void received(Envelope envelope) {

@@ -99,7 +99,9 @@ public final class RemoteCluster {
   public static Optional<String> twinOf(
       MemberId self, long clusterId, List<String> ownUrls, TlsConfig tls) {
     return firstResponse(
-        ownUrls, tls, url -> Optional.of(url).filter(_ -> isAnswered(url, self, clusterId, tls)));
+        ownUrls,
+        tls,
+        url -> Optional.of(url).filter(ignored -> isAnswered(url, self, clusterId, tls)));
   }
 
   private static boolean isAnswered(String url, MemberId self, long clusterId, TlsConfig tls) {
@@ -144,11 +146,12 @@ public final class RemoteCluster {
     CompletionService<Optional<T>> responses = new ExecutorCompletionService<>(threads);
     Iterator<String> remaining = urls.iterator();
     int inFlight = 0;
-    try (var _ = StartupWait.begin("a response from " + String.join(" or ", urls))) {
+    StartupWait wait = StartupWait.begin("a response from " + String.join(" or ", urls));
+    try (wait) {
       while (remaining.hasNext() || inFlight > 0) {
         if (remaining.hasNext()) {
           String url = remaining.next();
-          var _ = responses.submit(() -> request.apply(url));
+          responses.submit(() -> request.apply(url));
           inFlight++;
         }
         Future<Optional<T>> done = responses.poll(HEDGING_DELAY.toMillis(), TimeUnit.MILLISECONDS);
@@ -162,7 +165,7 @@ public final class RemoteCluster {
       }
     } catch (ExecutionException e) {
       throw new IllegalStateException("a request to a peer failed unexpectedly", e);
-    } catch (InterruptedException _) {
+    } catch (InterruptedException ex) {
       Thread.currentThread().interrupt();
     } finally {
       threads.shutdownNow();

@@ -32,8 +32,8 @@ public final class CommandCodec {
     Invariant.check(
         command.getCommandCase() != CommandCase.COMMAND_NOT_SET, "a command says nothing");
     switch (requester) {
-      case Requester.Nobody _ -> command.clearRequester();
-      case Requester.ProposingMember _ -> command.setMember(true);
+      case Requester.Nobody nobody -> command.clearRequester();
+      case Requester.ProposingMember member -> command.setMember(true);
       case Requester.User(var name, var authRevision) ->
           command.setUser(CheckedUser.newBuilder().setName(name).setAuthRevision(authRevision));
     }
@@ -79,7 +79,7 @@ public final class CommandCodec {
         if (kind != null) {
           return kind;
         }
-        var _ = input.skipField(tag);
+        input.skipField(tag);
       }
       return CommandCase.COMMAND_NOT_SET;
     } catch (IOException e) {

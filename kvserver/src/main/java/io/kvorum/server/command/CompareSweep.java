@@ -151,10 +151,10 @@ final class CompareSweep {
   private void activate(Ranged ranged) {
     byEnd.add(ranged);
     active
-        .computeIfAbsent(ranged.group(), _ -> new TreeMap<>())
+        .computeIfAbsent(ranged.group(), key -> new TreeMap<>())
         .computeIfAbsent(
             Operand.of(ranged.compare()),
-            _ -> new Bucket(ranged.compare(), Collections.newSetFromMap(new IdentityHashMap<>(1))))
+            k -> new Bucket(ranged.compare(), Collections.newSetFromMap(new IdentityHashMap<>(1))))
         .compares()
         .add(ranged.compare());
   }
@@ -164,7 +164,7 @@ final class CompareSweep {
     if (buckets != null) {
       buckets.computeIfPresent(
           Operand.of(ranged.compare()),
-          (_, bucket) -> {
+          (key, bucket) -> {
             bucket.compares().remove(ranged.compare());
             return bucket.compares().isEmpty() ? null : bucket;
           });

@@ -99,9 +99,9 @@ public final class ScheduledCompactions {
   /// client has compacted it before.
   private static boolean isCompacted(ApplyResult result) {
     return switch (result) {
-      case ApplyResult.Applied _ -> true;
-      case ApplyResult.Rejected(Rejection.Compacted _) -> true;
-      case ApplyResult.Rejected _ -> false;
+      case ApplyResult.Applied applied -> true;
+      case ApplyResult.Rejected(Rejection.Compacted compacted) -> true;
+      case ApplyResult.Rejected rejected -> false;
     };
   }
 }

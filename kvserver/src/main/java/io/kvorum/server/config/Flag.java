@@ -75,7 +75,7 @@ record Flag(
         }
         BigInteger size = new BigInteger(bare.replace("_", ""), radix);
         return Optional.of(text.startsWith("-") ? size.negate() : size);
-      } catch (NumberFormatException _) {
+      } catch (NumberFormatException e) {
         return Optional.empty();
       }
     }

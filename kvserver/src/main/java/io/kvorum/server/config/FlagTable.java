@@ -252,7 +252,7 @@ final class FlagTable {
 
   private void add(String section, Flag flag) {
     byName.put(flag.name(), flag);
-    bySection.computeIfAbsent(section, _ -> new ArrayList<>()).add(flag);
+    bySection.computeIfAbsent(section, key -> new ArrayList<>()).add(flag);
   }
 
   Optional<Flag> find(String name) {

@@ -30,7 +30,7 @@ public final class GoDuration {
     try {
       long nanos = sumOfParts(signed ? text.substring(1) : text);
       return Optional.of(Duration.ofNanos(text.startsWith("-") ? -nanos : nanos));
-    } catch (NumberFormatException | ArithmeticException _) {
+    } catch (NumberFormatException | ArithmeticException e) {
       return Optional.empty();
     }
   }

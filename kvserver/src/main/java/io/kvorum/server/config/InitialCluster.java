@@ -35,7 +35,7 @@ public record InitialCluster(
   public Optional<InitialCluster> withMembers(String text) {
     try {
       return Optional.of(withMembers(parse(text)));
-    } catch (Refusal _) {
+    } catch (Refusal e) {
       return Optional.empty();
     }
   }
@@ -57,12 +57,12 @@ public record InitialCluster(
             "error setting up initial cluster: empty URL given for \"" + name + "\"");
       }
       try {
-        members.computeIfAbsent(name, _ -> new ArrayList<>()).add(ListenUrl.of(url));
+        members.computeIfAbsent(name, key -> new ArrayList<>()).add(ListenUrl.of(url));
       } catch (ListenUrl.BadUrl e) {
         throw Refusal.invalid("error setting up initial cluster: " + e.getMessage());
       }
     }
-    members.replaceAll((_, urls) -> List.copyOf(new TreeSet<>(urls)));
+    members.replaceAll((member, urls) -> List.copyOf(new TreeSet<>(urls)));
     return members;
   }
 

@@ -46,7 +46,7 @@ public record ListenUrl(Scheme scheme, String host, int port, String text)
   /// Whether `text` is a single valid URL.
   public static boolean isUrl(String text) {
     try {
-      var _ = of(text);
+      of(text);
       return true;
     } catch (BadUrl bad) {
       return false;
@@ -56,7 +56,7 @@ public record ListenUrl(Scheme scheme, String host, int port, String text)
   /// Why `text` is no list of URLs, in etcd's words; empty if it is one.
   static Optional<String> problemWith(String text) {
     try {
-      var _ = listOf(text);
+      listOf(text);
       return Optional.empty();
     } catch (BadUrl bad) {
       return Optional.of(String.valueOf(bad.getMessage()));

@@ -33,7 +33,7 @@ public final class ServerFlags {
       return local.isAnyLocalAddress() || local.isLoopbackAddress()
           ? Optional.empty()
           : Optional.of(local.getHostAddress());
-    } catch (IOException _) {
+    } catch (IOException e) {
       return Optional.empty(); // there is no route, so `localhost` stays
     }
   }
@@ -78,7 +78,7 @@ public final class ServerFlags {
       return new CommandLine.Print("", message, 1);
     }
     return switch (GoFlagSyntax.parse(arguments, TABLE)) {
-      case GoFlagSyntax.Outcome.HelpAsked _ ->
+      case GoFlagSyntax.Outcome.HelpAsked helpAsked ->
           new CommandLine.Print(Usage.flags(TABLE), Usage.LINE, 0);
       case GoFlagSyntax.Outcome.Unusable(var message) ->
           new CommandLine.Print("", message + "\n" + Usage.LINE, 2);

@@ -40,7 +40,7 @@ final class Settings {
       Flag flag = table.find(entry.getKey()).orElseThrow();
       String text = entry.getValue();
       switch (flag.policy()) {
-        case Policy.Effective _ -> counting.put(flag.name(), text);
+        case Policy.Effective effective -> counting.put(flag.name(), text);
         case Policy.Ignored(var why) -> ignore(flag, text, why, notices);
         case Policy.Refused(var why) -> refuseUnlessInitial(flag, text, why);
         case Policy.NowGate(var gate) -> {

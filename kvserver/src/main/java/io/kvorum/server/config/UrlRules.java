@@ -64,14 +64,15 @@ final class UrlRules {
     NavigableMap<String, List<ListenUrl>> members = new TreeMap<>();
     String token = settings.text("initial-cluster-token");
     switch (discovery) {
-      case MemberConfig.Discovery.None _ -> {
+      case MemberConfig.Discovery.None none -> {
         if (settings.text("initial-cluster").isEmpty()) {
           members.put(name, peerUrls());
         } else {
           members.putAll(InitialCluster.parse(settings.text("initial-cluster")));
         }
       }
-      case MemberConfig.Discovery.Dns _, MemberConfig.Discovery.Join _ -> {}
+      case MemberConfig.Discovery.Dns dns -> {}
+      case MemberConfig.Discovery.Join join -> {}
       case MemberConfig.Discovery.Registry registry -> {
         members.put(name, peerUrls());
         token = registry.token();

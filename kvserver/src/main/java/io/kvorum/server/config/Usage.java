@@ -45,7 +45,7 @@ final class Usage {
   private static void append(StringBuilder text, Flag flag) {
     String fate =
         switch (flag.policy()) {
-          case Flag.Policy.Effective _ -> "";
+          case Flag.Policy.Effective effective -> "";
           case Flag.Policy.Ignored(var why) -> "No effect: " + why + ".";
           case Flag.Policy.Refused(var why) -> "Refused: " + why + ".";
           case Flag.Policy.RenamedTo(var name) -> "Deprecated: use --" + name + ".";

@@ -40,11 +40,11 @@ final class CompactionRule {
   static Verdict judge(
       MemberId leader, HashResult own, NavigableMap<MemberId, Optional<PeerAnswer.Hash>> answers) {
     NavigableMap<Integer, List<MemberId>> byHash = new TreeMap<>();
-    byHash.computeIfAbsent(own.hash(), _ -> new ArrayList<>()).add(leader);
+    byHash.computeIfAbsent(own.hash(), key -> new ArrayList<>()).add(leader);
     for (Map.Entry<MemberId, Optional<PeerAnswer.Hash>> peer : answers.entrySet()) {
-      if (peer.getValue().orElse(null) instanceof PeerAnswer.Hashed(HashResult theirs, _)
+      if (peer.getValue().orElse(null) instanceof PeerAnswer.Hashed(HashResult theirs, var head)
           && theirs.compactRevision() == own.compactRevision()) {
-        byHash.computeIfAbsent(theirs.hash(), _ -> new ArrayList<>()).add(peer.getKey());
+        byHash.computeIfAbsent(theirs.hash(), key -> new ArrayList<>()).add(peer.getKey());
       }
     }
     int members = answers.size() + 1;

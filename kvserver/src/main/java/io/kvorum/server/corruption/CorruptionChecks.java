@@ -80,7 +80,7 @@ public final class CorruptionChecks {
                     .thenCompose(
                         said ->
                             linearizableRead()
-                                .thenCompose(_ -> peers.own())
+                                .thenCompose(ignored -> peers.own())
                                 .thenAccept(after -> judge(before, after, said))));
   }
 
@@ -131,9 +131,10 @@ public final class CorruptionChecks {
     CompactionRule.Verdict verdict = CompactionRule.judge(status.get().self(), own, said);
     List<MemberId> suspects =
         switch (verdict) {
-          case CompactionRule.Verdict.Same _, CompactionRule.Verdict.Incomplete _ -> List.of();
+          case CompactionRule.Verdict.Same same -> List.of();
+          case CompactionRule.Verdict.Incomplete incomplete -> List.of();
           case CompactionRule.Verdict.Minority(var members) -> members;
-          case CompactionRule.Verdict.NoMajority _ -> List.of(WHOLE_CLUSTER);
+          case CompactionRule.Verdict.NoMajority noMajority -> List.of(WHOLE_CLUSTER);
         };
     if (!suspects.isEmpty()) {
       log.atError()
@@ -191,11 +192,11 @@ public final class CorruptionChecks {
       }
       dueNanos = OptionalLong.of(nowNanos + interval.toNanos());
       if (leads && isUnderWay.compareAndSet(false, true)) {
-        var _ =
+        var unused =
             check
                 .get()
                 .whenComplete(
-                    (_, failure) -> {
+                    (result, failure) -> {
                       isUnderWay.set(false);
                       if (failure != null) {
                         log.atWarn().setCause(failure).log("corruption check was not completed");

@@ -72,7 +72,7 @@ public final class KeyHashes implements Executor, AutoCloseable {
             Thread.ofPlatform()
                 .name("hash")
                 .daemon(true)
-                .uncaughtExceptionHandler((_, failure) -> failures.accept(failure))
+                .uncaughtExceptionHandler((worker, failure) -> failures.accept(failure))
                 .factory());
   }
 
@@ -133,7 +133,7 @@ public final class KeyHashes implements Executor, AutoCloseable {
     CompletableFuture<PeerAnswer.Hash> hash = new CompletableFuture<>();
     complete(hash, compacted);
     if (!hash.isCompletedExceptionally()
-        && hash.join() instanceof PeerAnswer.Hashed(HashResult made, _)
+        && hash.join() instanceof PeerAnswer.Hashed(HashResult made, var head)
         && made.compactRevision() == compacted) {
       synchronized (lock) {
         ofCompactions.addFirst(made);

@@ -81,7 +81,7 @@ final class PeriodicRule {
           compacted > after.of().compactRevision()
               ? Optional.of(Reason.COMPACTION_AHEAD)
               : Optional.empty();
-      case PeerAnswer.FutureRevision _ -> Optional.empty();
+      case PeerAnswer.FutureRevision futureRevision -> Optional.empty();
     };
   }
 }

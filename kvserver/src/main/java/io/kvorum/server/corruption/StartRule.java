@@ -35,14 +35,14 @@ enum StartRule {
       return NO_ANSWER;
     }
     return switch (answer.get()) {
-      case PeerAnswer.Hashed(var theirs, _) -> {
+      case PeerAnswer.Hashed(var theirs, var head) -> {
         if (theirs.hash() == own.hash()) {
           yield SAME;
         }
         yield theirs.compactRevision() == own.compactRevision() ? OTHER_HASH : OTHER_COMPACTION;
       }
-      case PeerAnswer.FutureRevision _ -> PEER_BEHIND;
-      case PeerAnswer.CompactedRevision _ -> MEMBER_BEHIND;
+      case PeerAnswer.FutureRevision futureRevision -> PEER_BEHIND;
+      case PeerAnswer.CompactedRevision revision -> MEMBER_BEHIND;
     };
   }
 

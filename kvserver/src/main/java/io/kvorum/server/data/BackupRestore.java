@@ -134,7 +134,7 @@ public record BackupRestore(Path file, DigestRule digest, long revisionRaise, Ta
       // The alarms of the backup are dropped: they describe members of another cluster.
       ClusterState.found(batch, foundation.members());
       ClusterState.putBackupFingerprint(batch, backup.fingerprint(compacted));
-      var _ = batch.commit(RESTORED.index(), RESTORED.term());
+      batch.commit(RESTORED.index(), RESTORED.term());
       return store.head();
     }
   }

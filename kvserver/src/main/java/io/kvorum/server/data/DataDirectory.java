@@ -309,7 +309,7 @@ final class DataDirectory implements AutoCloseable {
   private static List<Path> databases(Path member) {
     List<Path> databases = new ArrayList<>();
     databases.add(member.resolve(DATABASE));
-    String[] names = member.toFile().list((_, name) -> INSTALLED.matcher(name).matches());
+    String[] names = member.toFile().list((parent, name) -> INSTALLED.matcher(name).matches());
     if (names != null) {
       Stream.of(names).sorted().map(member::resolve).forEach(databases::add);
     }

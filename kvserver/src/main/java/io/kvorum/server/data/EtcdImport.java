@@ -68,7 +68,7 @@ final class EtcdImport {
       if (foundation.isPresent()) {
         log.atInfo().log("importing a data directory that etcdutl has restored");
         try (BackupFile backup = BackupFile.open(source.resolve(DATABASE), DigestRule.IGNORED)) {
-          var _ = BackupRestore.fill(directory, foundation.get(), backup, 0, _ -> {});
+          BackupRestore.fill(directory, foundation.get(), backup, 0, ignored -> {});
         }
         BackupRestore.createLog(directory, foundation.get(), logOptions);
       }
@@ -125,7 +125,7 @@ final class EtcdImport {
           || EtcdRestoreLog.read(Channels.newInputStream(channel)).isEmpty()) {
         throw refusal("etcd has run on it, so its log may hold writes that its database lacks");
       }
-      var _ = BackupCheck.of(member.resolve(DATABASE), DigestRule.IGNORED);
+      BackupCheck.of(member.resolve(DATABASE), DigestRule.IGNORED);
       PrivateFiles.createDirectories(source);
       DataDirectory.syncDirectory(member);
       Files.move(member.resolve(SNAP), source.resolve(SNAP), StandardCopyOption.ATOMIC_MOVE);

@@ -88,7 +88,7 @@ final class EtcdRestoreLog {
   private static Optional<Foundation> foundationOf(List<WalRecord> records) throws IOException {
     List<WalRecord> entries = records.stream().filter(each -> each.type() == ENTRY).toList();
     List<Long> expected = new ArrayList<>(List.of(CRC, METADATA, SNAPSHOT));
-    entries.forEach(_ -> expected.add(ENTRY));
+    entries.forEach(entry -> expected.add(ENTRY));
     expected.addAll(List.of(STATE, SNAPSHOT));
     if (!records.stream().map(WalRecord::type).toList().equals(expected)) {
       return Optional.empty();

@@ -250,7 +250,7 @@ record Foundation(long clusterId, MemberId self, List<Member> members, Kind kind
         MvccStore.open(directory.database(), storeOptions.withRecentRecordsBytes(0))) {
       ApplyBatch batch = store.newBatch();
       ClusterState.found(batch, members);
-      var _ = batch.commit(start.id().index(), start.id().term());
+      batch.commit(start.id().index(), start.id().term());
     }
     directory.founded();
   }

@@ -54,7 +54,7 @@ record StateAndLog(MvccStore store, Recovery recovery) implements AutoCloseable 
       }
       throw gap;
     } catch (Throwable failure) {
-      opening.thenAccept(MvccStore::close).exceptionally(_ -> null).join();
+      opening.thenAccept(MvccStore::close).exceptionally(e -> null).join();
       throw failure;
     }
   }

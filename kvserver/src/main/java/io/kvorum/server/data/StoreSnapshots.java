@@ -50,7 +50,7 @@ public final class StoreSnapshots implements SnapshotStore {
   @Override
   public void verifyOutgoing(Path place) {
     try {
-      var _ = CheckpointFacts.verify(place, directory.temporary());
+      CheckpointFacts.verify(place, directory.temporary());
     } catch (StoreUnusable | StorageFailure e) {
       store.checkpointFailed(e);
     }
@@ -95,7 +95,7 @@ public final class StoreSnapshots implements SnapshotStore {
           .addKeyValue("entry", snapshot.id())
           .addKeyValue("revision", store.head())
           .log("installed snapshot");
-      var _ = closed.thenRun(() -> delete(replaced));
+      var unused = closed.thenRun(() -> delete(replaced));
     } catch (IOException e) {
       throw new UncheckedIOException("cannot install the snapshot of " + snapshot.id(), e);
     }

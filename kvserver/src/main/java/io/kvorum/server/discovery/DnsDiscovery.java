@@ -59,7 +59,8 @@ public final class DnsDiscovery {
   ///
   /// @throws DiscoveryFailure if they name no member, or not this one
   public static InitialCluster find(Identity identity, Discovery.Dns dns) throws DiscoveryFailure {
-    try (var _ = StartupWait.begin("the DNS SRV records of " + dns.domain())) {
+    StartupWait wait = StartupWait.begin("the DNS SRV records of " + dns.domain());
+    try (wait) {
       return find(identity, dns, SrvRecord::lookUp);
     }
   }
@@ -96,7 +97,7 @@ public final class DnsDiscovery {
     if (mine == null) {
       members.put(nextName(), List.of(url));
     } else if (mine.scheme() == scheme) {
-      members.computeIfAbsent(self, _ -> new ArrayList<>()).add(url);
+      members.computeIfAbsent(self, key -> new ArrayList<>()).add(url);
     } else {
       problems.add(
           "bootstrap at "

@@ -52,7 +52,8 @@ public final class JoinRequest {
   /// @throws DiscoveryFailure if the cluster refuses it for good
   public static Admitted seek(Identity identity, Discovery.Join join, TlsConfig tls)
       throws DiscoveryFailure {
-    try (var _ = StartupWait.begin("the cluster to add this member");
+    StartupWait wait = StartupWait.begin("the cluster to add this member");
+    try (wait;
         Client client = ClusterClient.of(join.cluster())) {
       return new JoinRequest(MemberIds.texts(identity.advertised().peerUrls()), tls, client).seek();
     }
@@ -66,7 +67,7 @@ public final class JoinRequest {
         if (admitted.isPresent()) {
           return admitted.get();
         }
-        var _ = client.members().addLearner(ownUrls).join();
+        client.members().addLearner(ownUrls).join();
       } catch (CompletionException e) {
         if (!(e.getCause() instanceof ClientException failure)) {
           throw e;
@@ -101,7 +102,7 @@ public final class JoinRequest {
       log.atInfo()
           .addKeyValue("member-id", id)
           .log("this member has lost its data and joins again as a new learner");
-      var _ = client.members().remove(id.value()).join();
+      client.members().remove(id.value()).join();
       return Optional.empty();
     }
     return Optional.of(new Admitted(clusterId, id, members));

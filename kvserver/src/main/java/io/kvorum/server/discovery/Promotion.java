@@ -39,7 +39,7 @@ public final class Promotion implements AutoCloseable {
       String last = "";
       while (isLearner.getAsBoolean()) {
         try {
-          var _ = client.members().promote(self.value()).join();
+          client.members().promote(self.value()).join();
           log.atInfo()
               .addKeyValue("member-id", self)
               .log("this member has caught up and is now a voter");

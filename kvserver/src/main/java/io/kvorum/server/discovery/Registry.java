@@ -64,7 +64,7 @@ public final class Registry {
     int size = size();
     refuseIfFull(members(), size);
     String entry = identity.cluster().toString();
-    var _ = patiently("register self", () -> client.kv().put(ownKey, entry));
+    patiently("register self", () -> client.kv().put(ownKey, entry));
     log.atInfo().addKeyValue("key", ownKey).log("register itself successfully");
     List<KeyValue> members = awaitMembers(size);
     refuseIfFull(members, size);

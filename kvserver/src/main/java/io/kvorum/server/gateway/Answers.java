@@ -123,7 +123,7 @@ final class Answers implements CallStream {
     CodedOutputStream prefix = CodedOutputStream.newInstance(out, LENGTH_BYTES);
     prefix.writeUInt32NoTag(length);
     prefix.flush();
-    int _ = ((Drainable) message).drainTo(out);
+    ((Drainable) message).drainTo(out);
     out.flush();
   }
 

@@ -89,7 +89,7 @@ final class GatewayCall<Q, A> extends ServerCall<Q, A> {
 
   void start(Metadata headers) {
     exchange.answersCall(method.getMethodDescriptor());
-    tell(_ -> handler = method.getServerCallHandler().startCall(this, headers));
+    tell(ignored -> handler = method.getServerCallHandler().startCall(this, headers));
     tell(Listener::onReady);
     context.addListener(this::contextEnded, exchange.loop());
     exchange.onCancel(
@@ -193,7 +193,7 @@ final class GatewayCall<Q, A> extends ServerCall<Q, A> {
       int bytes = encoded.available();
       tracers.forEach(tracer -> tracer.outboundWireSize(bytes));
       answers.add(encoded);
-    } catch (IOException _) { // there is no network memory left
+    } catch (IOException e) { // there is no network memory left
       answers.reset();
     }
   }

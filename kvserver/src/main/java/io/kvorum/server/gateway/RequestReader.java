@@ -87,12 +87,12 @@ final class RequestReader {
       throws StatusException {
     try (JsonParser json = JSON.createParser(UnsafeByteOperations.unsafeWrap(object).newInput())) {
       RequestReader reader = new RequestReader(object, json, maxBytes);
-      JsonToken _ = json.nextToken();
+      json.nextToken();
       reader.message(type);
       return reader.request.encoded();
     } catch (JsonProcessingException e) {
       throw GatewayErrors.malformed(e.getOriginalMessage());
-    } catch (IOException _) { // memory has no other failures
+    } catch (IOException ex) { // memory has no other failures
       throw GatewayErrors.malformed("the JSON is not in UTF-8");
     }
   }
@@ -105,7 +105,7 @@ final class RequestReader {
       String name = json.currentName();
       FieldDescriptor field = field(type, name);
       if (json.nextToken() == JsonToken.VALUE_NULL || field == null) {
-        JsonParser _ = json.skipChildren();
+        json.skipChildren();
         continue;
       }
       long bit = 1L << place(field).getIndex();
@@ -209,8 +209,8 @@ final class RequestReader {
       }
     }
     try {
-      int _ = json.readBinaryValue(variant, request);
-    } catch (IllegalArgumentException _) {
+      json.readBinaryValue(variant, request);
+    } catch (IllegalArgumentException e) {
       throw invalid(field.getName());
     }
   }
@@ -241,7 +241,7 @@ final class RequestReader {
     BigDecimal value;
     try {
       value = new BigDecimal(text).stripTrailingZeros();
-    } catch (NumberFormatException | ArithmeticException _) { // the exponent can overflow
+    } catch (NumberFormatException | ArithmeticException e) { // the exponent can overflow
       throw invalid(field.getName());
     }
     if (value.scale() > 0

@@ -138,7 +138,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
     read(
         RequiredAccess.ROOT,
         reply,
-        _ ->
+        ignored ->
             authenticator.hash(
                 password.get(),
                 reply,
@@ -234,7 +234,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
         LogCommand.newBuilder().setAuthChange(change.apply(AuthChange.newBuilder())),
         0,
         reply,
-        (_, header) -> response.apply(header));
+        (applied, header) -> response.apply(header));
   }
 
   @Override

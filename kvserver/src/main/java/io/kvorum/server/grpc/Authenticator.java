@@ -76,7 +76,7 @@ public final class Authenticator {
 
   private <T> void continueWith(CompletableFuture<T> future, Reply<?> reply, Consumer<T> then) {
     Executor ofCall = Context.current().fixedContextExecutor(loops.current());
-    var _ =
+    var unused =
         future.whenCompleteAsync(
             (result, failure) -> {
               if (failure != null) {

@@ -162,6 +162,6 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
   }
 
   private <A> void submit(LogCommand.Builder command, Reply<A> reply, Supplier<A> answer) {
-    writes.proposeThen(command, 0, reply, (_, _) -> reply.send(answer.get()));
+    writes.proposeThen(command, 0, reply, (applied, header) -> reply.send(answer.get()));
   }
 }

@@ -55,11 +55,11 @@ public final class Compactions {
   }
 
   private void answerWhenRemoved(Outcome outcome, Executor loop, Reply<CompactionResponse> reply) {
-    var _ =
+    var unused =
         removal
             .get()
             .whenCompleteAsync(
-                (_, failure) -> {
+                (result, failure) -> {
                   if (failure == null) {
                     answer(outcome, reply);
                   } else {
@@ -71,16 +71,16 @@ public final class Compactions {
 
   private static boolean isCompacted(Outcome outcome) {
     return switch (outcome) {
-      case Outcome.Known(ApplyResult.Applied _) -> true;
-      case Outcome.Known(ApplyResult.Rejected(Rejection.Compacted _)) -> true;
-      case Outcome.Known(ApplyResult.Rejected _) -> false;
-      case Outcome.Unanswered _ -> false;
+      case Outcome.Known(ApplyResult.Applied applied) -> true;
+      case Outcome.Known(ApplyResult.Rejected(Rejection.Compacted compacted)) -> true;
+      case Outcome.Known(ApplyResult.Rejected rejected) -> false;
+      case Outcome.Unanswered unanswered -> false;
     };
   }
 
   private void answer(Outcome outcome, Reply<CompactionResponse> reply) {
     switch (outcome) {
-      case Outcome.Known(ApplyResult.Applied(_, var revision, _)) ->
+      case Outcome.Known(ApplyResult.Applied(var response, var revision, var late)) ->
           reply.send(CompactionResponse.newBuilder().setHeader(headers.at(revision)).build());
       case Outcome.Known(ApplyResult.Rejected(var rejection)) ->
           reply.fail(GrpcErrors.statusOf(rejection));

@@ -114,7 +114,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
         LogCommand.newBuilder().setLeaseRevoke(request),
         0,
         Reply.to(observer),
-        (_, header) -> LeaseRevokeResponse.newBuilder().setHeader(header).build());
+        (applied, header) -> LeaseRevokeResponse.newBuilder().setHeader(header).build());
   }
 
   @Override

@@ -134,7 +134,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
   @Override
   public void moveLeader(MoveLeaderRequest request, StreamObserver<MoveLeaderResponse> observer) {
     Reply<MoveLeaderResponse> reply = Reply.to(observer);
-    var _ =
+    var unused =
         moves
             .moveTo(new MemberId(request.getTargetID()))
             .whenCompleteAsync(
@@ -200,7 +200,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
   private <A> void scan(Reply<A> reply, Supplier<A> scan) {
     try {
       chores.scans().execute(() -> answer(reply, scan));
-    } catch (RejectedExecutionException _) {
+    } catch (RejectedExecutionException e) {
       reply.fail(GrpcErrors.TOO_MANY_REQUESTS);
     }
   }
@@ -213,7 +213,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
       reply.send(scan.get());
     } catch (RevisionRefused refused) {
       reply.fail(GrpcErrors.statusOf(refused));
-    } catch (CancellationException _) {
+    } catch (CancellationException e) {
       reply.fail(GrpcErrors.STOPPED);
     }
   }

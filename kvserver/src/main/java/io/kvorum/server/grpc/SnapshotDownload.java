@@ -60,7 +60,7 @@ final class SnapshotDownload {
   void start() {
     try {
       downloads.threads().execute(new Pieces()::make);
-    } catch (RejectedExecutionException _) {
+    } catch (RejectedExecutionException e) {
       fail(GrpcErrors.STOPPED);
     }
   }

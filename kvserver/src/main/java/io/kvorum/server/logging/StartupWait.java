@@ -31,7 +31,7 @@ public final class StartupWait implements AutoCloseable {
         log.atInfo().addKeyValue("waiting-for", subject).log("startup is waiting");
         Thread.sleep(INTERVAL);
       }
-    } catch (InterruptedException _) {
+    } catch (InterruptedException e) {
       // The step has finished.
     }
   }

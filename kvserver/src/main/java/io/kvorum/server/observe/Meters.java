@@ -79,7 +79,7 @@ final class Meters {
   /// weakly, and the counter stops when that object is gone. So this object, which lives long
   /// enough, is passed as the counted one. The function is held strongly and reads the real source.
   void rising(String name, String help, DoubleSupplier value, String... tags) {
-    FunctionCounter.builder(name, this, _ -> value.getAsDouble())
+    FunctionCounter.builder(name, this, meters -> value.getAsDouble())
         .description(help)
         .tags(tags)
         .register(registry);

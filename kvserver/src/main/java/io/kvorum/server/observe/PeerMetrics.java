@@ -101,7 +101,7 @@ public final class PeerMetrics implements PeerListener {
   }
 
   private Peer of(MemberId peer) {
-    return peers.computeIfAbsent(peer, _ -> new Peer(meters, self.toString(), peer.toString()));
+    return peers.computeIfAbsent(peer, key -> new Peer(meters, self.toString(), peer.toString()));
   }
 
   /// Sets who is a member from now on, this member included.
@@ -113,7 +113,7 @@ public final class PeerMetrics implements PeerListener {
   private AtomicBoolean known(MemberId member) {
     return known.computeIfAbsent(
         member,
-        _ -> {
+        key -> {
           AtomicBoolean isKnown = new AtomicBoolean();
           meters.gauge(
               "etcd_network_known_peers",

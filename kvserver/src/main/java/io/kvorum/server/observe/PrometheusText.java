@@ -24,7 +24,7 @@ final class PrometheusText {
   static String of(MeterRegistry registry) {
     NavigableMap<String, List<Meter>> byName = new TreeMap<>();
     for (Meter meter : registry.getMeters()) {
-      byName.computeIfAbsent(name(meter), _ -> new ArrayList<>()).add(meter);
+      byName.computeIfAbsent(name(meter), key -> new ArrayList<>()).add(meter);
     }
     StringBuilder text = new StringBuilder(64 << 10);
     byName.forEach((name, meters) -> family(text, name, meters));
@@ -58,9 +58,10 @@ final class PrometheusText {
 
   private static Optional<String> type(Meter meter) {
     return switch (meter) {
-      case Counter _, FunctionCounter _ -> Optional.of("counter");
-      case Gauge _ -> Optional.of("gauge");
-      case Timer _ -> Optional.of("histogram");
+      case Counter counter -> Optional.of("counter");
+      case FunctionCounter counter -> Optional.of("counter");
+      case Gauge gauge -> Optional.of("gauge");
+      case Timer timer -> Optional.of("histogram");
       default -> Optional.empty();
     };
   }

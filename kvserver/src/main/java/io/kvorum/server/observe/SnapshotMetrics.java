@@ -99,7 +99,7 @@ final class SnapshotMetrics implements SnapshotMeter {
     String name = direction.meter("inflights_total");
     return inFlight.computeIfAbsent(
         name + peer,
-        _ -> {
+        key -> {
           AtomicInteger now = new AtomicInteger();
           meters.gauge(name, "Snapshots on their way.", now::get, direction.peer, peer.toString());
           return now;

@@ -223,7 +223,7 @@ public final class Proposals implements AutoCloseable {
   private void fail(long token, ProposalFailure failure) {
     Waiting refused = remove(token);
     if (refused != null) {
-      var _ = refused.end();
+      refused.end();
       LoopTasks tasks = new LoopTasks();
       refused.fail(failure, tasks);
       tasks.dispatch();
@@ -268,7 +268,7 @@ public final class Proposals implements AutoCloseable {
         (token, command) -> {
           Waiting overtaken = command.isParked() ? null : remove(token);
           if (overtaken != null) {
-            var _ = overtaken.end();
+            overtaken.end();
             overtaken.fail(new ProposalFailure.Overtaken(), tasks);
           }
         });
@@ -280,7 +280,7 @@ public final class Proposals implements AutoCloseable {
   public void close() {
     closed = true;
     LoopTasks tasks = new LoopTasks();
-    waiting.forEach((token, _) -> stop(token, tasks));
+    waiting.forEach((token, proposal) -> stop(token, tasks));
     tasks.dispatch();
   }
 

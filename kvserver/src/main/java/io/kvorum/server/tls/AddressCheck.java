@@ -66,7 +66,7 @@ final class AddressCheck extends ChannelInboundHandlerAdapter {
               boolean isAtHost = isAtOneOf(valid.hosts(), remote.getAddress());
               try {
                 context.executor().execute(() -> decide(context, isAtHost, valid));
-              } catch (RejectedExecutionException _) {
+              } catch (RejectedExecutionException e) {
                 // The member has stopped meanwhile.
               }
             });
@@ -81,7 +81,7 @@ final class AddressCheck extends ChannelInboundHandlerAdapter {
             && Arrays.asList(InetAddress.getAllByName(host)).contains(address)) {
           return true;
         }
-      } catch (UnknownHostException _) {
+      } catch (UnknownHostException e) {
         // The certificate may name other hosts.
       }
     }
@@ -99,7 +99,7 @@ final class AddressCheck extends ChannelInboundHandlerAdapter {
       tls.rejected(
           context.channel(),
           "it does not come from an address of its certificate, which is valid for " + valid);
-      var _ = context.close();
+      var unused = context.close();
       return;
     }
     while (!held.isEmpty()) {
@@ -125,6 +125,6 @@ final class AddressCheck extends ChannelInboundHandlerAdapter {
   /// [Tls] has logged why the handshake failed.
   @Override
   public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-    var _ = context.close();
+    var unused = context.close();
   }
 }

@@ -1,6 +1,7 @@
 package io.kvorum.server.tls;
 
 import io.kvorum.client.tls.HostnameTrustManager;
+import io.netty.util.NetUtil;
 import java.net.InetAddress;
 import java.security.cert.CertificateParsingException;
 import java.security.cert.X509Certificate;
@@ -35,7 +36,7 @@ public record CertificateNames(
     return new CertificateNames(
         commonNameOf(certificate),
         alternatives(certificate, DNS_NAME).map(name -> name.toLowerCase(Locale.ROOT)).toList(),
-        alternatives(certificate, IP_ADDRESS).map(InetAddress::ofLiteral).toList());
+        alternatives(certificate, IP_ADDRESS).flatMap(ip -> literal(ip).stream()).toList());
   }
 
   /// If a subject has several common names, the last one counts, as in etcd. If it is not clear
@@ -54,7 +55,7 @@ public record CertificateNames(
         }
       }
       return last;
-    } catch (NamingException _) {
+    } catch (NamingException e) {
       return Optional.empty();
     }
   }
@@ -67,7 +68,7 @@ public record CertificateNames(
           : names.stream()
               .filter(name -> name.get(0).equals(kind))
               .map(name -> String.valueOf(name.get(1)));
-    } catch (CertificateParsingException _) {
+    } catch (CertificateParsingException e) {
       return Stream.empty();
     }
   }
@@ -93,11 +94,8 @@ public record CertificateNames(
     return hosts.stream().anyMatch(name -> HostnameTrustManager.matchesName(host, name));
   }
 
-  private static Optional<InetAddress> literal(String host) {
-    try {
-      return Optional.of(InetAddress.ofLiteral(host));
-    } catch (IllegalArgumentException _) {
-      return Optional.empty();
-    }
+  /// Parses an IP address without a DNS lookup. Empty if `host` is a name.
+  static Optional<InetAddress> literal(String host) {
+    return Optional.ofNullable(NetUtil.createInetAddressFromIpAddressString(host));
   }
 }

@@ -220,7 +220,7 @@ final class Credentials {
       builder.ciphers(suites);
     }
     SslContext context = builder.build();
-    var _ = CONTEXTS.register(this, () -> ReferenceCountUtil.release(context));
+    CONTEXTS.register(this, () -> ReferenceCountUtil.release(context));
     return context;
   }
 

@@ -58,10 +58,9 @@ final class HandshakeOrPlainText extends ByteToMessageDecoder {
       isRejected = true;
       tls.rejected(context.channel(), "the client speaks plain text, but this port requires TLS");
       byte[] answer = first >= 'A' && first <= 'Z' ? EXPLANATION : ALERT;
-      var _ =
-          context
-              .writeAndFlush(Unpooled.wrappedBuffer(answer))
-              .addListener(ChannelFutureListener.CLOSE);
+      context
+          .writeAndFlush(Unpooled.wrappedBuffer(answer))
+          .addListener(ChannelFutureListener.CLOSE);
     }
   }
 }

@@ -52,7 +52,7 @@ public final class PeerTls implements PeerEncryption, AutoCloseable {
   public static PeerTls start(TlsConfig config, Consumer<Tls> observer) throws IOException {
     PeerTls members = new PeerTls(config, observer);
     if (config.isGiven()) {
-      var _ = members.tls();
+      members.tls();
     }
     return members;
   }
@@ -88,7 +88,7 @@ public final class PeerTls implements PeerEncryption, AutoCloseable {
   /// connections thus also bounds the queue and the TLS state that its steps keep alive.
   private void runWhileOpen(Channel channel, Runnable step) {
     handshakes.execute(step);
-    var _ = channel.closeFuture().addListener(_ -> handshakes.remove(step));
+    channel.closeFuture().addListener(future -> handshakes.remove(step));
   }
 
   @Override

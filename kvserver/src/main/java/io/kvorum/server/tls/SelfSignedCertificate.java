@@ -4,7 +4,6 @@ import io.kvorum.raft.log.PrivateFiles;
 import io.kvorum.server.config.MemberConfig.TlsConfig;
 import java.io.IOException;
 import java.math.BigInteger;
-import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.security.GeneralSecurityException;
@@ -99,11 +98,9 @@ final class SelfSignedCertificate {
   }
 
   private static byte[] alternativeName(String host) {
-    try {
-      return Der.implicit(IP_ADDRESS, InetAddress.ofLiteral(host).getAddress());
-    } catch (IllegalArgumentException _) {
-      return Der.implicit(DNS_NAME, host.getBytes(StandardCharsets.US_ASCII));
-    }
+    return CertificateNames.literal(host)
+        .map(address -> Der.implicit(IP_ADDRESS, address.getAddress()))
+        .orElseGet(() -> Der.implicit(DNS_NAME, host.getBytes(StandardCharsets.US_ASCII)));
   }
 
   private static String pem(String type, byte[] content) {

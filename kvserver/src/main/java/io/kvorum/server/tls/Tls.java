@@ -6,7 +6,6 @@ import io.kvorum.server.config.MemberConfig.TlsConfig;
 import io.kvorum.server.config.Words;
 import io.kvorum.server.tls.CertificateRule.Presenter;
 import io.netty.channel.Channel;
-import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.ssl.ApplicationProtocolNames;
@@ -110,7 +109,7 @@ public final class Tls implements AutoCloseable {
     this.renewals =
         Executors.newSingleThreadScheduledExecutor(
             Thread.ofPlatform().name("certificates").daemon().factory());
-    var _ =
+    var unused =
         renewals.scheduleWithFixedDelay(
             this::renew, RENEWAL_MILLIS, RENEWAL_MILLIS, TimeUnit.MILLISECONDS);
   }
@@ -238,30 +237,26 @@ public final class Tls implements AutoCloseable {
   private SslHandler watched(
       Credentials used, SslHandler handler, Channel channel, String host, Presenter presenter) {
     handler.setHandshakeTimeoutMillis(HANDSHAKE.toMillis());
-    var _ =
-        handler
-            .handshakeFuture()
-            .addListener(
-                done -> {
-                  if (done.isSuccess()) {
-                    X509Certificate[] chain = chainOf(handler);
-                    if (!(handler.engine() instanceof ReferenceCountedOpenSslEngine)) {
-                      fallback.onSuccess(host, chain);
-                    }
-                    remember(channel, new Identified(chain, presenter), used);
-                    return;
-                  }
-                  fallback.onFailure(host, done.cause(), System.nanoTime());
-                  if (presenter == Presenter.CLIENT) {
-                    rejected(channel, reasonOf(done.cause()));
-                  } else if (channel.isRegistered()) { // else it was never connected
-                    // The next handlers report it, and learn of the reason before the end.
-                    var _ =
-                        channel
-                            .pipeline()
-                            .fireExceptionCaught(new IOException(reasonOf(done.cause())));
-                  }
-                });
+    handler
+        .handshakeFuture()
+        .addListener(
+            done -> {
+              if (done.isSuccess()) {
+                X509Certificate[] chain = chainOf(handler);
+                if (!(handler.engine() instanceof ReferenceCountedOpenSslEngine)) {
+                  fallback.onSuccess(host, chain);
+                }
+                remember(channel, new Identified(chain, presenter), used);
+                return;
+              }
+              fallback.onFailure(host, done.cause(), System.nanoTime());
+              if (presenter == Presenter.CLIENT) {
+                rejected(channel, reasonOf(done.cause()));
+              } else if (channel.isRegistered()) { // else it was never connected
+                // The next handlers report it, and learn of the reason before the end.
+                channel.pipeline().fireExceptionCaught(new IOException(reasonOf(done.cause())));
+              }
+            });
     return handler;
   }
 
@@ -283,7 +278,7 @@ public final class Tls implements AutoCloseable {
     if (other.chain().length > 0) {
       channel.attr(NAMES).set(used.rule().namesOf(other.chain()));
       identified.put(channel, other);
-      channel.closeFuture().addListener(_ -> identified.remove(channel));
+      channel.closeFuture().addListener(future -> identified.remove(channel));
       if (credentials != used) { // the renewal may have looked for open connections already
         closeUnlessAccepted(channel, other);
       }
@@ -294,7 +289,7 @@ public final class Tls implements AutoCloseable {
     try {
       Certificate[] chain = handler.engine().getSession().getPeerCertificates();
       return Arrays.copyOf(chain, chain.length, X509Certificate[].class);
-    } catch (SSLPeerUnverifiedException _) {
+    } catch (SSLPeerUnverifiedException e) {
       return new X509Certificate[0];
     }
   }
@@ -372,11 +367,11 @@ public final class Tls implements AutoCloseable {
       rejected(channel, "its certificate is revoked or no longer trusted");
       Runnable close =
           () -> {
-            ChannelFuture _ = encryption.close();
+            var unused = encryption.close();
           };
       if (side == Side.PEER) {
         channel.pipeline().fireUserEventTriggered(PeerEncryption.Notice.CLOSING);
-        var _ = encryption.executor().schedule(close, GOODBYE_MILLIS, TimeUnit.MILLISECONDS);
+        var unused = encryption.executor().schedule(close, GOODBYE_MILLIS, TimeUnit.MILLISECONDS);
       } else {
         close.run();
       }

@@ -1,5 +1,6 @@
 package io.kvorum.server.transport;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.grpc.Context;
 import io.kvorum.server.admission.CallAccount;
 import java.time.Duration;
@@ -65,5 +66,6 @@ public interface CallStream {
   void reset();
 
   /// Runs `action` on the event loop after the delay, unless it is cancelled.
+  @CanIgnoreReturnValue
   Future<?> after(Duration delay, Runnable action);
 }

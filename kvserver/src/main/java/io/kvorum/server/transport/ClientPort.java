@@ -212,7 +212,7 @@ public final class ClientPort implements AutoCloseable {
       awaitAnswers();
       gate.open().forEach(Farewell::cut);
       gate.open().newCloseFuture().await(CUT_SECONDS, TimeUnit.SECONDS);
-    } catch (InterruptedException _) {
+    } catch (InterruptedException e) {
       gate.open().forEach(Farewell::cut);
       Thread.currentThread().interrupt();
     }

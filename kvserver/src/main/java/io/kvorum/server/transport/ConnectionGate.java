@@ -70,7 +70,7 @@ final class ConnectionGate {
     channel.config().setAllocator(new ChargingAllocator(channel, account));
     channel.pipeline().addFirst(new Farewell());
     schedulers
-        .computeIfAbsent(loop, _ -> new ReadScheduler(loop, System::nanoTime))
+        .computeIfAbsent(loop, key -> new ReadScheduler(loop, System::nanoTime))
         .register(channel, account);
     open.add(channel);
     Future<?> deadline = loop.schedule(cut, greeting.toNanos(), TimeUnit.NANOSECONDS);
@@ -78,7 +78,7 @@ final class ConnectionGate {
     channel
         .closeFuture()
         .addListener(
-            _ -> {
+            future -> {
               spoke(channel);
               account.close();
             });
@@ -88,7 +88,7 @@ final class ConnectionGate {
   private Optional<Channel> addSilent(Channel channel, Silent state) {
     synchronized (lock) {
       silent.put(channel, state);
-      silentByAddress.computeIfAbsent(state.address(), _ -> new LinkedHashSet<>()).add(channel);
+      silentByAddress.computeIfAbsent(state.address(), key -> new LinkedHashSet<>()).add(channel);
       if (silent.size() <= PortLimits.MAX_SILENT_CONNECTIONS) {
         return Optional.empty();
       }
@@ -107,7 +107,7 @@ final class ConnectionGate {
       if (state != null) {
         state.deadline().cancel(false);
         silentByAddress.computeIfPresent(
-            state.address(), (_, all) -> all.remove(channel) && all.isEmpty() ? null : all);
+            state.address(), (key, all) -> all.remove(channel) && all.isEmpty() ? null : all);
       }
     }
   }

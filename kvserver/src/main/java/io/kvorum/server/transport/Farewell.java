@@ -5,7 +5,6 @@ import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelDuplexHandler;
-import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelPromise;
 import io.netty.channel.socket.DuplexChannel;
@@ -31,7 +30,7 @@ final class Farewell extends ChannelDuplexHandler {
   static void cut(Channel channel) {
     if (channel.eventLoop().inEventLoop()) {
       if (channel.isOpen()) {
-        ChannelFuture _ = channel.pipeline().firstContext().close();
+        var unused = channel.pipeline().firstContext().close();
       }
     } else {
       channel.eventLoop().execute(() -> cut(channel));
@@ -41,24 +40,23 @@ final class Farewell extends ChannelDuplexHandler {
   @Override
   public void close(ChannelHandlerContext context, ChannelPromise promise) {
     if (isLeaving || !(context.channel() instanceof DuplexChannel channel) || !channel.isActive()) {
-      ChannelFuture _ = context.close(promise);
+      var unused = context.close(promise);
       return;
     }
     isLeaving = true;
-    ChannelFuture _ =
-        context
-            .writeAndFlush(Unpooled.EMPTY_BUFFER)
-            .addListener(
-                _ -> {
-                  ChannelFuture _ = channel.shutdownOutput();
-                });
+    context
+        .writeAndFlush(Unpooled.EMPTY_BUFFER)
+        .addListener(
+            future -> {
+              var unused = channel.shutdownOutput();
+            });
     channel.config().setAutoRead(true);
     ScheduledFuture<?> limit =
         context.executor().schedule(() -> cut(channel), LINGER_MILLIS, MILLISECONDS);
     channel
         .closeFuture()
         .addListener(
-            _ -> {
+            future -> {
               limit.cancel(false);
               promise.trySuccess();
             });

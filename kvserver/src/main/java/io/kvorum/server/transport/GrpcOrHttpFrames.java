@@ -121,7 +121,8 @@ final class GrpcOrHttpFrames extends Http2FrameListenerDecorator {
     switch (stream.<Object>getProperty(streamKey)) {
       case HttpStream request -> request.exchange.body().add(Unpooled.EMPTY_BUFFER, endOfStream);
       // gRPC requests have no trailers, and grpc-java would take them for a second call.
-      case GrpcStream _ -> throw streamError(streamId, Http2Error.PROTOCOL_ERROR, "trailers");
+      case GrpcStream grpcStream ->
+          throw streamError(streamId, Http2Error.PROTOCOL_ERROR, "trailers");
       case null, default -> {
         CharSequence type = headers.get(HttpHeaderNames.CONTENT_TYPE);
         if (type != null && isGrpc(type)) {
@@ -143,7 +144,7 @@ final class GrpcOrHttpFrames extends Http2FrameListenerDecorator {
           context
               .executor()
               .scheduleWithFixedDelay(this::tick, millis, millis, TimeUnit.MILLISECONDS);
-      ChannelFuture _ = context.channel().closeFuture().addListener(_ -> started.cancel(false));
+      context.channel().closeFuture().addListener(future -> started.cancel(false));
       ticks = started;
     }
   }
@@ -337,7 +338,7 @@ final class GrpcOrHttpFrames extends Http2FrameListenerDecorator {
 
     private void reset(Http2Error error) {
       if (connection.stream(stream.id()) != null && context.channel().isActive()) {
-        ChannelFuture _ =
+        var unused =
             encoder.writeRstStream(context, stream.id(), error.code(), context.newPromise());
         context.flush();
       }

@@ -34,7 +34,7 @@ final class GrpcStream implements CallStream {
   private final Http2Stream stream;
   private final CallAccount account;
   private final Input input = new Input();
-  private Consumer<Rejection> rejectionListener = _ -> {};
+  private Consumer<Rejection> rejectionListener = rejection -> {};
   private @Nullable Rejection rejection; // null unless the input was rejected
   private Runnable tickAction = () -> {};
 
@@ -171,23 +171,22 @@ final class GrpcStream implements CallStream {
     ByteBuf data = context.alloc().directBuffer(bytes.length).writeBytes(bytes);
     ChannelFuture written =
         encoder.writeData(context, stream.id(), data, 0, false, context.newPromise());
-    ChannelFuture _ =
-        written.addListener(
-            result -> {
-              if (result.isSuccess()) {
-                taken.run();
-              } else {
-                reset();
-                gone.run();
-              }
-            });
+    written.addListener(
+        result -> {
+          if (result.isSuccess()) {
+            taken.run();
+          } else {
+            reset();
+            gone.run();
+          }
+        });
     context.channel().flush(); // through the HTTP/2 handler, which sends what flow control allows
   }
 
   @Override
   public void reset() {
     if (encoder.connection().stream(stream.id()) != null) {
-      ChannelFuture _ =
+      var unused =
           encoder.writeRstStream(
               context, stream.id(), Http2Error.INTERNAL_ERROR.code(), context.newPromise());
       stream.close(); // Netty would keep its data until the client has made room for the reset

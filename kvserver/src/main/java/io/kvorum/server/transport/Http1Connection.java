@@ -82,7 +82,7 @@ final class Http1Connection extends SimpleChannelInboundHandler<HttpObject> {
   }
 
   private static void closeNow(ChannelHandlerContext context) {
-    ChannelFuture _ = context.close();
+    var unused = context.close();
   }
 
   @Override

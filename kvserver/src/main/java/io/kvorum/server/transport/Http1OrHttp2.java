@@ -9,7 +9,6 @@ import io.kvorum.server.admission.FairExecutor;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
-import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.ByteToMessageDecoder;
@@ -197,7 +196,7 @@ record Http1OrHttp2(
             .addKeyValue("remote-addr", context.channel().remoteAddress())
             .addKeyValue("error", "the client speaks TLS, but this port does not")
             .log("rejected connection on client endpoint");
-        ChannelFuture _ = context.writeAndFlush(Unpooled.copiedBuffer(NO_TLS));
+        var unused = context.writeAndFlush(Unpooled.copiedBuffer(NO_TLS));
       }
       Farewell.cut(context.channel());
     }

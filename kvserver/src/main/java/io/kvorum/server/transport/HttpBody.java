@@ -115,7 +115,7 @@ public final class HttpBody {
     }
     if (isHeldBack) {
       isHeldBack = false;
-      var _ =
+      var unused =
           wire.write(
               new DefaultFullHttpResponse(
                   HttpVersion.HTTP_1_1, HttpResponseStatus.CONTINUE, Unpooled.EMPTY_BUFFER));

@@ -1,5 +1,6 @@
 package io.kvorum.server.transport;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import com.google.protobuf.ByteString;
 import io.grpc.MethodDescriptor;
 import io.kvorum.invariant.Invariant;
@@ -226,15 +227,15 @@ public final class HttpExchange {
   private void complete(LastHttpContent last) {
     progress = Progress.COMPLETE;
     body.drop();
-    ChannelFuture _ =
-        write(last)
-            .addListener(
-                _ -> {
-                  noLongerOwed();
-                  wire.answered();
-                });
+    write(last)
+        .addListener(
+            future -> {
+              noLongerOwed();
+              wire.answered();
+            });
   }
 
+  @CanIgnoreReturnValue
   private ChannelFuture write(HttpObject part) {
     Invariant.check(wire.context().executor().inEventLoop(), "an answer from a foreign thread");
     return cutOnFailure(wire.write(part));
@@ -281,7 +282,7 @@ public final class HttpExchange {
     HttpResponse head =
         new DefaultHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.valueOf(status));
     addHeaders(head, own);
-    ChannelFuture _ = write(head);
+    write(head);
   }
 
   /// Returns whether the next piece should be written now. A piece that is written anyway takes
@@ -316,8 +317,7 @@ public final class HttpExchange {
     if (progress == Progress.BEGUN) {
       Invariant.check(remainingChunkBytes == 0, "a chunk lacks %d bytes", remainingChunkBytes);
       remainingChunkBytes = bytes;
-      ChannelFuture _ =
-          writeUnframed(ByteString.copyFromUtf8(Long.toHexString(bytes)).concat(CRLF));
+      writeUnframed(ByteString.copyFromUtf8(Long.toHexString(bytes)).concat(CRLF));
     }
   }
 
@@ -326,6 +326,7 @@ public final class HttpExchange {
     return remainingChunkBytes;
   }
 
+  @CanIgnoreReturnValue
   private ChannelFuture writeUnframed(ByteString bytes) {
     return cutOnFailure(wire.writeUnframed(Unpooled.wrappedBuffer(bytes.asReadOnlyByteBuffer())));
   }
@@ -343,14 +344,13 @@ public final class HttpExchange {
   public void write(ByteString piece) {
     if (progress == Progress.BEGUN && !piece.isEmpty()) {
       unsentBytes += piece.size();
-      ChannelFuture _ =
-          writePiece(piece)
-              .addListener(
-                  result -> {
-                    if (result.isSuccess()) {
-                      wire.context().executor().execute(() -> sent(piece.size()));
-                    } // otherwise, the exchange will soon be closed
-                  });
+      writePiece(piece)
+          .addListener(
+              result -> {
+                if (result.isSuccess()) {
+                  wire.context().executor().execute(() -> sent(piece.size()));
+                } // otherwise, the exchange will soon be closed
+              });
     }
   }
 

@@ -49,12 +49,12 @@ final class ReadScheduler {
     if (suspended.isEmpty()) {
       resumeAfterPoll();
     }
-    var _ = suspended.add(reader.account.client(), reader);
+    suspended.add(reader.account.client(), reader);
   }
 
   /// Unlike a plain task, a scheduled one runs only after the loop has polled its sockets.
   private void resumeAfterPoll() {
-    var _ = loop.schedule(this::resumeNext, 1, TimeUnit.NANOSECONDS);
+    var unused = loop.schedule(this::resumeNext, 1, TimeUnit.NANOSECONDS);
   }
 
   private void resumeNext() {

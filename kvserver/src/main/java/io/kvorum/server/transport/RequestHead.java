@@ -53,10 +53,10 @@ public record RequestHead(
     QueryStringDecoder target =
         new QueryStringDecoder(head.uri(), StandardCharsets.UTF_8, true, MAX_PARAMETERS);
     try {
-      long _ = HttpUtil.getContentLength(head, 0L); // throws if it is no number
+      HttpUtil.getContentLength(head, 0L); // throws if it is no number
       return new RequestHead(
           head.method().name(), target.path(), new TreeMap<>(target.parameters()), headers);
-    } catch (IllegalArgumentException _) {
+    } catch (IllegalArgumentException e) {
       return MALFORMED; // or the target has an invalid escape
     }
   }

@@ -3,7 +3,6 @@ package io.kvorum.server.transport;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelDuplexHandler;
-import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelPipeline;
@@ -58,7 +57,7 @@ final class WebSocketLines extends ChannelDuplexHandler {
     WebSocketLines lines = new WebSocketLines();
     pipeline.addAfter(http1.name(), null, lines);
     try {
-      ChannelFuture _ =
+      var unused =
           new WebSocketServerHandshaker13("", protocol, false, maxFrameBytes)
               .handshake(
                   pipeline.context(lines),
@@ -69,7 +68,7 @@ final class WebSocketLines extends ChannelDuplexHandler {
                       Unpooled.EMPTY_BUFFER,
                       request.headers(),
                       EmptyHttpHeaders.INSTANCE));
-    } catch (WebSocketHandshakeException _) {
+    } catch (WebSocketHandshakeException e) {
       pipeline.remove(lines);
       return false;
     }
@@ -81,11 +80,12 @@ final class WebSocketLines extends ChannelDuplexHandler {
     switch (message) {
       // A client that does not read its pongs gets no more of them.
       case PingWebSocketFrame ping when context.channel().isWritable() -> {
-        ChannelFuture _ = context.writeAndFlush(new PongWebSocketFrame(ping.content()));
+        var unused = context.writeAndFlush(new PongWebSocketFrame(ping.content()));
       }
-      case PingWebSocketFrame _, PongWebSocketFrame _ -> ReferenceCountUtil.release(message);
+      case PingWebSocketFrame ping -> ping.release();
+      case PongWebSocketFrame pong -> pong.release();
       case CloseWebSocketFrame close -> {
-        ChannelFuture _ = context.writeAndFlush(close).addListener(ChannelFutureListener.CLOSE);
+        context.writeAndFlush(close).addListener(ChannelFutureListener.CLOSE);
       }
       case WebSocketFrame data -> context.fireChannelRead(new DefaultHttpContent(data.content()));
       default -> ReferenceCountUtil.release(message); // the end of the HTTP request
@@ -97,7 +97,7 @@ final class WebSocketLines extends ChannelDuplexHandler {
     if (message instanceof HttpObject part) {
       writeFrames(context, part, promise);
     } else {
-      ChannelFuture _ = context.write(message, promise);
+      var unused = context.write(message, promise);
     }
   }
 
@@ -109,16 +109,15 @@ final class WebSocketLines extends ChannelDuplexHandler {
     ByteBuf shown = hasLineEnd ? text.readSlice(text.readableBytes() - 1) : text;
     boolean endsLine = isLast || hasLineEnd;
     if (shown.isReadable() || (endsLine && isWithinLine)) {
-      ChannelFuture _ = context.write(frame(shown, endsLine), promise);
+      var unused = context.write(frame(shown, endsLine), promise);
     } else {
       ReferenceCountUtil.release(part);
       promise.setSuccess();
     }
     if (isLast) {
-      ChannelFuture _ =
-          context
-              .write(new CloseWebSocketFrame(WebSocketCloseStatus.NORMAL_CLOSURE))
-              .addListener(ChannelFutureListener.CLOSE);
+      context
+          .write(new CloseWebSocketFrame(WebSocketCloseStatus.NORMAL_CLOSURE))
+          .addListener(ChannelFutureListener.CLOSE);
     }
   }
 

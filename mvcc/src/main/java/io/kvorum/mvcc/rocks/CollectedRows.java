@@ -159,7 +159,7 @@ final class CollectedRows {
               ByteBuffer.wrap(bytes, valueFrom, starts[row + 1] - valueFrom));
         }
       }
-      var _ = file.complete();
+      file.complete();
     }
     return next;
   }

@@ -16,7 +16,7 @@ public final class FailureLatch {
 
   /// Calls `listener` once with the first failure; immediately if there is one already.
   public void onFailure(Consumer<Throwable> listener) {
-    var _ = first.thenAccept(listener);
+    var unused = first.thenAccept(listener);
   }
 
   public Optional<Throwable> failure() {

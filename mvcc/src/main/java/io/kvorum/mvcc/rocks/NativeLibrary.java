@@ -28,7 +28,7 @@ public final class NativeLibrary {
   private static void loadInstalled() {
     try {
       System.loadLibrary(Environment.getJniLibraryName("rocksdb"));
-    } catch (UnsatisfiedLinkError _) {
+    } catch (UnsatisfiedLinkError e) {
       // It will be unpacked when it is needed.
     }
   }

@@ -57,7 +57,7 @@ final class RemovedRanges {
         nextStored = stored.isValid() ? stored.key() : null;
       }
     }
-    var _ = addRun(runs, first, pending.size(), shortest);
+    addRun(runs, first, pending.size(), shortest);
     for (Run run : runs.reversed()) {
       add(pending.key(run.first()), KeyLayout.successor(pending.key(run.end() - 1)));
       pending.forget(run.first(), run.end());

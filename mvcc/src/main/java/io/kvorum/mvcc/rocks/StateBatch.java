@@ -125,7 +125,7 @@ public final class StateBatch implements RowChanges, AutoCloseable {
 
   @Override
   public void put(Family family, byte[] key, byte[] value) {
-    var _ = pending(family).put(key, value);
+    pending(family).put(key, value);
     int bytes = key.length + value.length;
     changedBytes += bytes;
     if (isWrittenEarly(family)) {
@@ -135,7 +135,7 @@ public final class StateBatch implements RowChanges, AutoCloseable {
 
   @Override
   public void remove(Family family, byte[] key) {
-    var _ = pending(family).put(key, REMOVED);
+    pending(family).put(key, REMOVED);
     changedBytes += key.length;
   }
 
@@ -223,7 +223,7 @@ public final class StateBatch implements RowChanges, AutoCloseable {
     PendingRows unseen = new PendingRows();
     PendingRows rest = new PendingRows();
     for (int row = 0; row < all.size(); row++) {
-      var _ = (isUnseen(all, row) ? unseen : rest).put(all.key(row), all.value(row));
+      (isUnseen(all, row) ? unseen : rest).put(all.key(row), all.value(row));
     }
     pending.put(Family.DELETED, rest);
     return unseen;
@@ -310,7 +310,7 @@ public final class StateBatch implements RowChanges, AutoCloseable {
   /// follow the rows of a different batch with fewer changes.
   public void abandon() {
     early.finish();
-    var _ = early.takeBytes();
+    early.takeBytes();
     rows.clear();
     byte[] first = firstEarlyKey;
     byte[] last = lastEarlyKey;
@@ -334,7 +334,7 @@ public final class StateBatch implements RowChanges, AutoCloseable {
     }
     collect(pending(Family.HISTORY), Family.HISTORY, rows);
     collect(pending(Family.DELETED), Family.DELETED, rows);
-    var _ = writeCollected();
+    writeCollected();
     forgetPending();
   }
 

@@ -58,8 +58,8 @@ public final class StoredRecord {
     this.lease = (flags & LEASE_FLAG) != 0 ? in.f64() : 0;
     this.pointersFrom = in.position();
     for (int level = levels(ordinal); level > 0; level--) {
-      long _ = earlier(in.varint());
-      int _ = in.varint31();
+      earlier(in.varint());
+      in.varint31();
     }
     this.valueFrom = in.position();
     if (!live) {

@@ -95,7 +95,7 @@ final class Cohort {
     Invariant.check(
         pending.isEmpty(), "the cohort at %d got blocks while events are pending", position);
     replayFrom = position;
-    Matching matching = new Matching(index, _ -> true);
+    Matching matching = new Matching(index, watcher -> true);
     for (RevisionBlock block : blocks) {
       Invariant.check(
           block.revision() == position,

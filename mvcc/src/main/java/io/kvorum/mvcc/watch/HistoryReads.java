@@ -185,7 +185,7 @@ final class HistoryReads {
                       });
               open.add(events);
               if (closed) {
-                boolean _ = events.free();
+                events.free();
               }
               hand(new Opening.Opened(events), loop, reader);
             }

@@ -51,7 +51,7 @@ final class Survey {
 
   /// Adds a watcher that has got everything below the revision. Must be called before the pass.
   void add(Watcher watcher) {
-    WatcherGroup.Link _ = index.add(watcher);
+    index.add(watcher);
     findings.put(watcher, new Finding(watcher));
     if (watcher.delivered().withPrevious()) {
       previous = Previous.READ;

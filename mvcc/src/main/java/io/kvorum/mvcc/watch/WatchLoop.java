@@ -56,7 +56,7 @@ final class WatchLoop {
     if (turnDue.compareAndSet(false, true)) {
       try {
         executor.execute(this::turn);
-      } catch (RejectedExecutionException _) {
+      } catch (RejectedExecutionException e) {
         // The event loop has ended, and its streams with it.
       }
     }

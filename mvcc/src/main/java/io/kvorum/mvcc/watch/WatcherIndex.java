@@ -19,7 +19,8 @@ final class WatcherIndex {
     size++;
     WatcherGroup group =
         watcher.range().isSingleKey()
-            ? keys.computeIfAbsent(watcher.range().start(), _ -> new WatcherGroup(watcher.range()))
+            ? keys.computeIfAbsent(
+                watcher.range().start(), key -> new WatcherGroup(watcher.range()))
             : ranges.groupOf(watcher.range());
     return group.add(watcher);
   }

@@ -100,7 +100,7 @@ final class ActiveSegment implements Closeable {
   /// Completes a new segment: writes its header, syncs the file, and only then gives it its final
   /// name, durably.
   void publish(LogFiles files, String temporaryName) throws IOException {
-    int _ = write();
+    write();
     Invariant.check(
         header.syncedSequence() == nextSequence - 1,
         "segment %d announces frames up to %d, but has %d",

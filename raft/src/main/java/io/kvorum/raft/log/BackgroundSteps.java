@@ -48,7 +48,7 @@ final class BackgroundSteps {
   /// Waits for the running step, whether it succeeds or fails. No other step begins.
   void close() {
     isClosed = true;
-    last.exceptionally(_ -> null).join();
+    last.exceptionally(failure -> null).join();
   }
 
   private void runUnchecked(Step step) {

@@ -72,7 +72,7 @@ public record LogOptions(
         Sync.ALWAYS,
         task -> Thread.ofPlatform().name("log-files").daemon().start(task),
         nanoClock,
-        _ -> {});
+        ignored -> {});
   }
 
   public LogOptions withSegmentBytes(int bytes) {

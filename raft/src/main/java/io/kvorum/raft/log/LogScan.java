@@ -123,7 +123,7 @@ final class LogScan {
     while (end.offset() < segmentEnd) {
       switch (reader.at(end.offset())) {
         case Found.Frame frame -> frame(reader, frame);
-        case Found.NoFrame _ -> {
+        case Found.NoFrame noFrame -> {
           endOfFrames(reader, segmentEnd);
           return;
         }
@@ -168,7 +168,7 @@ final class LogScan {
       if (problem != null) {
         throw corrupt(reader, problem);
       }
-      if (record instanceof LogRecord.EntryAt(EntryId id, _, _) && first == 0) {
+      if (record instanceof LogRecord.EntryAt(EntryId id, var kind, var payload) && first == 0) {
         first = id.index();
       }
     }
@@ -180,14 +180,14 @@ final class LogScan {
   private @Nullable String take(LogRecord record) {
     return switch (record) {
       case LogRecord.State(var state) -> contents.take(state);
-      case LogRecord.EntryAt(var id, var kind, _) -> contents.take(id, kind);
+      case LogRecord.EntryAt(var id, var kind, var payload) -> contents.take(id, kind);
       case LogRecord.Marker(var marker, var mode) -> {
         if (mode == MarkerMode.REPLACED) {
           index.clear();
         }
         yield contents.take(marker, mode);
       }
-      case LogRecord.CleanClose _ -> {
+      case LogRecord.CleanClose cleanClose -> {
         isClosed = true;
         yield null;
       }

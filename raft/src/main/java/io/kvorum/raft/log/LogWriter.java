@@ -115,7 +115,7 @@ public final class LogWriter implements AutoCloseable {
     while (thread.isAlive()) {
       try {
         thread.join();
-      } catch (InterruptedException _) {
+      } catch (InterruptedException e) {
         wasInterrupted = true; // half a close would leave the files in use
       }
     }
@@ -149,7 +149,7 @@ public final class LogWriter implements AutoCloseable {
   private void abandon() {
     try {
       store.close();
-    } catch (Exception _) {
+    } catch (Exception e) {
       return; // the failure that matters has been reported
     }
   }
@@ -224,7 +224,7 @@ public final class LogWriter implements AutoCloseable {
           bytes += LogWriter.bytes(command);
         }
         case Task.DropPrefix(var index) -> dropIndex = index;
-        case Task.End _ -> isLast = true;
+        case Task.End end -> isLast = true;
       }
     }
   }

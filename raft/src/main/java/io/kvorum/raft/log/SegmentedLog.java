@@ -80,7 +80,8 @@ public final class SegmentedLog implements LogStore {
   public static void create(
       LogFiles files, LogIdentity identity, LogOptions options, SnapshotMarker founding)
       throws IOException {
-    try (AutoCloseableLock _ = files.lock(SegmentName.LOCK)) {
+    AutoCloseableLock lock = files.lock(SegmentName.LOCK);
+    try (lock) {
       LogFoundation.lay(files, identity, options, founding);
     }
   }

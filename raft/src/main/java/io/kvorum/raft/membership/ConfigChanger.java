@@ -57,7 +57,7 @@ public final class ConfigChanger {
       switch (step) {
         case Step.AddVoter(var member) -> voters.add(member);
         case Step.AddLearner(var member) -> learners.add(member);
-        case Step.Remove _ -> {}
+        case Step.Remove remove -> {}
       }
     }
     if (voters.isEmpty()) {

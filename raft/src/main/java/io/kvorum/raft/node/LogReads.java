@@ -52,7 +52,7 @@ final class LogReads implements AutoCloseable {
     }
     try {
       receiver.accept(read, log.read(read.fromIndex(), read.toIndex(), read.maxBytes()));
-    } catch (DroppedEntriesException _) {
+    } catch (DroppedEntriesException e) {
       receiver.accept(read, List.of());
     } catch (IOException | RuntimeException broken) {
       failed.accept(broken);
@@ -69,7 +69,7 @@ final class LogReads implements AutoCloseable {
     while (!executor.isTerminated()) {
       try {
         executor.awaitTermination(1, TimeUnit.SECONDS);
-      } catch (InterruptedException _) {
+      } catch (InterruptedException e) {
         wasInterrupted = true;
       }
     }

@@ -141,10 +141,11 @@ public final class RaftNode implements Leadership, SnapshotSender.Reports, AutoC
   }
 
   private static int payloadBytes(Envelope envelope) {
-    if (envelope.message() instanceof RaftMessage.AppendEntries(_, var entries, _)) {
+    if (envelope.message()
+        instanceof RaftMessage.AppendEntries(var previous, var entries, var commitIndex)) {
       return Math.toIntExact(entries.stream().mapToLong(Entry::payloadBytes).sum());
     }
-    return envelope.message() instanceof RaftMessage.ForwardedProposal(_, var payload)
+    return envelope.message() instanceof RaftMessage.ForwardedProposal(var token, var payload)
         ? payload.size()
         : 0;
   }
@@ -396,7 +397,7 @@ public final class RaftNode implements Leadership, SnapshotSender.Reports, AutoC
       if (envelope.message() instanceof RaftMessage.SnapshotOffer) {
         listener.snapshotOffered(envelope);
       } else if (!peers.send(envelope)
-          && envelope.message() instanceof RaftMessage.ForwardedProposal(var token, _)) {
+          && envelope.message() instanceof RaftMessage.ForwardedProposal(var token, var payload)) {
         listener.proposalRefused(token, ProposalRefusal.NO_LEADER);
       }
     }

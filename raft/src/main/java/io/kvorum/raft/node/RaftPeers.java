@@ -6,7 +6,7 @@ import io.kvorum.raft.Envelope;
 @FunctionalInterface
 public interface RaftPeers {
   /// For a member that has no peers.
-  RaftPeers NONE = _ -> false;
+  RaftPeers NONE = member -> false;
 
   /// Sends a message, or loses it. The offer of a snapshot is never sent here. Messages to one peer
   /// may overtake each other, and may arrive twice, except forwarded proposals (raft-B2).

@@ -54,7 +54,7 @@ final class FramesOrHttp extends ByteToMessageDecoder {
       context.pipeline().remove(this);
     } else if (first >>> Short.SIZE == TLS_HANDSHAKE) {
       in.skipBytes(in.readableBytes());
-      var _ = context.writeAndFlush(Unpooled.wrappedBuffer(NO_TLS));
+      var unused = context.writeAndFlush(Unpooled.wrappedBuffer(NO_TLS));
       halfOpen.refuse("a TLS handshake, but this port speaks plain text");
     } else {
       String seen = guess(in.toString(in.readerIndex(), Integer.BYTES, StandardCharsets.US_ASCII));

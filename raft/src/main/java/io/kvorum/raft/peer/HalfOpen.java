@@ -70,7 +70,7 @@ final class HalfOpen extends ChannelInboundHandlerAdapter {
   void refuseSilently(String reason) {
     isRefused = true;
     listener.refusedConnection(reason);
-    var _ = channel.close();
+    var unused = channel.close();
   }
 
   boolean isRefused() {

@@ -4,6 +4,7 @@ import static io.netty.handler.codec.http.HttpHeaderNames.CONNECTION;
 import static io.netty.handler.codec.http.HttpHeaderNames.CONTENT_LENGTH;
 import static io.netty.handler.codec.http.HttpHeaderNames.CONTENT_TYPE;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.channel.ChannelFuture;
@@ -67,11 +68,12 @@ final class HttpAnswers extends ChannelInboundHandlerAdapter {
     if (body.isPresent()) {
       respond(context, HttpResponseStatus.OK, body.get()).addListener(ChannelFutureListener.CLOSE);
     } else {
-      var _ = respond(context, HttpResponseStatus.NOT_FOUND, "{}");
+      respond(context, HttpResponseStatus.NOT_FOUND, "{}");
       halfOpen.refuse("an HTTP request for an unknown path");
     }
   }
 
+  @CanIgnoreReturnValue
   private ChannelFuture respond(
       ChannelHandlerContext context, HttpResponseStatus status, String json) {
     ByteBuf body =

@@ -51,8 +51,8 @@ final class IncomingHandshake extends ChannelInboundHandlerAdapter {
     }
     PeerIdentity self = server.links().self();
     CompletableFuture<Verdict> judging = server.judge(greeting.version(), greeting.sender());
-    var _ = channel.closeFuture().addListener(_ -> judging.cancel(false));
-    var _ =
+    channel.closeFuture().addListener(future -> judging.cancel(false));
+    var unused =
         judging.whenComplete(
             (verdict, failure) ->
                 server.links().sockets().onLoop(() -> judged(self, greeting, verdict, failure)));
@@ -78,7 +78,7 @@ final class IncomingHandshake extends ChannelInboundHandlerAdapter {
       return;
     }
     state = State.ENDED;
-    var _ =
+    var unused =
         channel.writeAndFlush(
             Handshakes.reply(server.links().self(), verdict, server.voters(), channel.alloc()));
     String who = "member " + greeting.sender().member();
@@ -110,7 +110,7 @@ final class IncomingHandshake extends ChannelInboundHandlerAdapter {
       }
       case SNAPSHOT -> {
         SnapshotChannel open = forSnapshot(peer);
-        server.receiveSnapshot(peer, _ -> open).ifPresent(halfOpen::refuse);
+        server.receiveSnapshot(peer, ignored -> open).ifPresent(halfOpen::refuse);
       }
       case INVITED_SNAPSHOT -> {
         if (!server.sendSnapshot(peer, forSnapshot(peer))) {
@@ -144,7 +144,7 @@ final class IncomingHandshake extends ChannelInboundHandlerAdapter {
     Throwable reason = PeerSockets.reasonOf(cause);
     state = State.ENDED;
     if (PeerSockets.isRecoverable(reason)) {
-      var _ = channel.close();
+      var unused = channel.close();
     } else {
       halfOpen.refuse("an unexpected failure: " + reason);
       server.links().listener().failed(reason);

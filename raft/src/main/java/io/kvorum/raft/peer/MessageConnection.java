@@ -118,7 +118,7 @@ final class MessageConnection extends ChannelInboundHandlerAdapter {
       }
       int frameBytes = FrameDecoder.LENGTH_BYTES + next.getSerializedSize();
       if (batch != null && batch.writableBytes() < frameBytes) {
-        var _ = channel.write(batch, channel.voidPromise());
+        var unused = channel.write(batch, channel.voidPromise());
         batch = null;
       }
       if (batch == null) {
@@ -128,7 +128,7 @@ final class MessageConnection extends ChannelInboundHandlerAdapter {
       written += frameBytes;
     }
     if (batch != null) {
-      var _ = channel.write(batch, channel.voidPromise());
+      var unused = channel.write(batch, channel.voidPromise());
     }
     if (written > 0) {
       channel.flush();
@@ -248,7 +248,7 @@ final class MessageConnection extends ChannelInboundHandlerAdapter {
         }
       }
       case Decoded.Goodbye() -> answerGoodbye();
-      case Decoded.Part _ -> refuse("member %s sent parts of a part".formatted(peer));
+      case Decoded.Part part -> refuse("member %s sent parts of a part".formatted(peer));
       case Decoded.Unknown() -> links.listener().droppedIncoming(peer);
       case Decoded.Malformed(var reason) ->
           refuse("member %s sent a malformed message: %s".formatted(peer, reason));
@@ -285,7 +285,7 @@ final class MessageConnection extends ChannelInboundHandlerAdapter {
   /// Stops sending, and closes the connection when the peer has done the same, or after a timeout.
   void closeGracefully() {
     sayGoodbye();
-    var _ =
+    var unused =
         channel
             .eventLoop()
             .schedule(
@@ -308,16 +308,15 @@ final class MessageConnection extends ChannelInboundHandlerAdapter {
     ByteBuf frame =
         channel.alloc().directBuffer(FrameDecoder.LENGTH_BYTES + message.getSerializedSize());
     put(message, frame);
-    var _ = channel.write(frame);
+    var unused = channel.write(frame);
   }
 
   private void answerGoodbye() {
     hasHeardGoodbye = true;
     sayGoodbye();
-    var _ =
-        channel
-            .writeAndFlush(Unpooled.EMPTY_BUFFER)
-            .addListener(_ -> end("both members have said goodbye"));
+    channel
+        .writeAndFlush(Unpooled.EMPTY_BUFFER)
+        .addListener(future -> end("both members have said goodbye"));
   }
 
   @Override
@@ -360,7 +359,7 @@ final class MessageConnection extends ChannelInboundHandlerAdapter {
       hasEnded = true;
       frames.discard();
       assembly.discard();
-      var _ = channel.close();
+      var unused = channel.close();
       links.ended(this);
       if (sender != null) {
         sender.ended(this, reason);

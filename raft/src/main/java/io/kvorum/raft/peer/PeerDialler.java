@@ -227,7 +227,7 @@ final class PeerDialler {
                   () -> end("the handshake was not answered in time"),
                   links.sockets().limits().handshake().toMillis(),
                   TimeUnit.MILLISECONDS);
-      var _ =
+      var unused =
           context.writeAndFlush(
               Handshakes.greeting(self, Handshakes.Purpose.MESSAGES, context.alloc()));
     }
@@ -313,7 +313,7 @@ final class PeerDialler {
       attempt = null;
       cancelDeadline();
       if (channel != null) {
-        var _ = channel.close();
+        var unused = channel.close();
       }
     }
 

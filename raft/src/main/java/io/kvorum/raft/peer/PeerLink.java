@@ -85,12 +85,12 @@ final class PeerLink {
 
   private void ping(long number) {
     // If it is lost, the next one follows.
-    var _ = send(WireCodec.encodePing(links.self().member(), peer, number));
+    send(WireCodec.encodePing(links.self().member(), peer, number));
   }
 
   /// Answers a ping of the peer. Any thread.
   void pinged(long number) {
-    var _ = send(WireCodec.encodePong(links.self().member(), peer, number)); // likewise
+    send(WireCodec.encodePong(links.self().member(), peer, number)); // likewise
   }
 
   /// The peer has answered a ping. Any thread.

@@ -221,11 +221,11 @@ public final class PeerLinks implements AutoCloseable {
       then.accept(false);
       return;
     }
-    var _ =
+    var unused =
         judge
             .judge(reply.getProtocolVersion(), peer.get())
             .whenComplete(
-                (verdict, _) ->
+                (verdict, failure) ->
                     sockets.onLoop(() -> then.accept(verdict == HandshakeRule.Verdict.ACCEPTED)));
   }
 

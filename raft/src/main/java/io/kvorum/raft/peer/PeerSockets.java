@@ -96,7 +96,7 @@ final class PeerSockets {
     return new Destination(
         address.resolved(round),
         switch (address.traffic()) {
-          case PLAIN -> _ -> {};
+          case PLAIN -> channel -> {};
           case ENCRYPTED -> encryption.dial(address);
         });
   }
@@ -134,7 +134,7 @@ final class PeerSockets {
   ChannelFuture listen(PeerAddress address, Consumer<Channel> handlers) {
     Consumer<Channel> first =
         switch (address.traffic()) {
-          case PLAIN -> _ -> {};
+          case PLAIN -> channel -> {};
           case ENCRYPTED -> encryption::accept;
         };
     ServerBootstrap acceptor =

@@ -72,10 +72,11 @@ public final class PeerTransport implements AutoCloseable {
   /// Closes all connections and ends the thread.
   @Override
   public void close() {
-    try (PeerServer _ = server) {
+    PeerServer listener = server;
+    try (listener) {
       links.close();
     } finally {
-      var _ = group.shutdownGracefully(0, STOP_SECONDS, TimeUnit.SECONDS).awaitUninterruptibly();
+      group.shutdownGracefully(0, STOP_SECONDS, TimeUnit.SECONDS).awaitUninterruptibly();
     }
   }
 }

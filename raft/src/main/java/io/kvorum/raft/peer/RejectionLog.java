@@ -16,7 +16,7 @@ final class RejectionLog {
 
   void log(Channel channel, String reason) {
     if (rejections == 0) {
-      var _ = channel.eventLoop().schedule(this::endMinute, 1, TimeUnit.MINUTES);
+      var unused = channel.eventLoop().schedule(this::endMinute, 1, TimeUnit.MINUTES);
     }
     if (++rejections <= LINES_PER_MINUTE) {
       LOG.atWarn()

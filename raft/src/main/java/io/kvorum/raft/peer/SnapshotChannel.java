@@ -200,6 +200,6 @@ final class SnapshotChannel extends ChannelInboundHandlerAdapter implements Snap
     } finally {
       lock.unlock();
     }
-    var _ = channel.close();
+    var unused = channel.close();
   }
 }

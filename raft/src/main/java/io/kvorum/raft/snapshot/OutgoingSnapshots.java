@@ -52,7 +52,7 @@ public final class OutgoingSnapshots {
     Optional<OutgoingSnapshot> found =
         kept.stream()
             .filter(snapshot -> snapshot.helps(wanted))
-            .reduce((_, newer) -> newer)
+            .reduce((first, newer) -> newer)
             .or(() -> take().filter(snapshot -> snapshot.helps(wanted)));
     found.ifPresent(
         snapshot ->

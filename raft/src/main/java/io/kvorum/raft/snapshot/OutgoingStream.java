@@ -40,7 +40,7 @@ final class OutgoingStream {
         switch (connection.receive()) {
           case Resume(var files) -> new HashSet<>(files); // looked up only
           case Verdict verdict -> throw refused(verdict);
-          case Begin _, Chunk _, FileEnd _ -> throw outOfOrder();
+          default -> throw outOfOrder();
         };
     for (int file = 0; file < snapshot.files().size(); file++) {
       if (!complete.contains(file)) {
@@ -54,7 +54,7 @@ final class OutgoingStream {
           throw refused(verdict);
         }
       }
-      case Begin _, Resume _, Chunk _, FileEnd _ -> throw outOfOrder();
+      default -> throw outOfOrder();
     }
   }
 

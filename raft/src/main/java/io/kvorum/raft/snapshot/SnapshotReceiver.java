@@ -191,7 +191,7 @@ public final class SnapshotReceiver implements SnapshotInbox, AutoCloseable {
         switch (connection.receive()) {
           case Chunk chunk -> files.write(chunk);
           case FileEnd end -> files.end(end);
-          case Begin _, Resume _, Verdict _ -> throw new IOException("a message came out of order");
+          default -> throw new IOException("a message came out of order");
         }
       }
       files.awaitSync();

@@ -75,7 +75,7 @@ public final class SnapshotSender implements AutoCloseable {
     this.limits = limits;
     this.nanoClock = nanoClock;
     this.pace = new Pace(limits.bytesPerSecond(), nanoClock);
-    var _ =
+    var unused =
         thread.scheduleWithFixedDelay(
             snapshots::sweep, SWEEP_MILLIS, SWEEP_MILLIS, TimeUnit.MILLISECONDS);
   }
@@ -97,7 +97,7 @@ public final class SnapshotSender implements AutoCloseable {
   private void handOver(Runnable task, Runnable otherwise) {
     try {
       thread.execute(task);
-    } catch (RejectedExecutionException _) {
+    } catch (RejectedExecutionException e) {
       otherwise.run();
     }
   }
@@ -125,7 +125,7 @@ public final class SnapshotSender implements AutoCloseable {
     snapshot.get().begin(offer.to());
     try {
       streams.execute(() -> stream(snapshot.get(), offer));
-    } catch (RejectedExecutionException _) {
+    } catch (RejectedExecutionException e) {
       ended(snapshot.get(), offer, Delivery.FAILED);
     }
   }

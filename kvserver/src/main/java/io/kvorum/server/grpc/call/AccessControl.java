@@ -90,7 +90,7 @@ public final class AccessControl {
     }
     return caller
         .commonName()
-        .filter(_ -> acceptsCertificates)
+        .filter(ignored -> acceptsCertificates)
         .<Requester>map(name -> new Requester.User(name, state.revision()))
         .or(() -> NOBODY);
   }
@@ -146,7 +146,7 @@ public final class AccessControl {
 
   /// Like [#refusal(RequiredAccess)], for a request that does not concern leases.
   public Optional<AuthRefusal> refusal(AuthState state, RequiredAccess access) {
-    return refusal(Caller.ofCurrentCall(), state, access, (_, _) -> false);
+    return refusal(Caller.ofCurrentCall(), state, access, (lease, condition) -> false);
   }
 
   /// Like [#refusal(RequiredAccess)], for a state that the caller has pinned.
@@ -183,7 +183,7 @@ public final class AccessControl {
       try (ReadTxn newest = store.read()) {
         newest.limitTo(INLINE);
         refusal = refusal(newest, access);
-      } catch (ReadLimit.Exceeded _) {
+      } catch (ReadLimit.Exceeded e) {
         authorizeOn(threads, access, Context.current().fixedContextExecutor(loop), proceed);
         return;
       }
@@ -212,7 +212,7 @@ public final class AccessControl {
       newest.limitTo(INLINE);
       ranges.forEach(range -> newest.range(RangeQuery.all(range), 0));
       return true;
-    } catch (ReadLimit.Exceeded _) {
+    } catch (ReadLimit.Exceeded e) {
       return false;
     }
   }

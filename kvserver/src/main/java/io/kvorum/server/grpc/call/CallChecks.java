@@ -72,7 +72,7 @@ final class CallChecks implements ServerInterceptor {
       return refused(call, GrpcErrors.NO_LEADER);
     }
     return leaderRequired && isOpenEnded(call.getMethodDescriptor())
-        ? streams.start(call, headers, (stream, _) -> start.start(stream, headers, next))
+        ? streams.start(call, headers, (stream, ignored) -> start.start(stream, headers, next))
         : start.start(call, headers, next);
   }
 
@@ -100,7 +100,7 @@ final class CallChecks implements ServerInterceptor {
     try {
       StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(value.get()));
       return true;
-    } catch (CharacterCodingException _) {
+    } catch (CharacterCodingException e) {
       return false;
     }
   }

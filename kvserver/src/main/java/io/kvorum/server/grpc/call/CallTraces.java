@@ -121,9 +121,9 @@ public final class CallTraces implements ServerInterceptor, AutoCloseable {
     void answered(Object answer) {
       switch (answer) {
         case LeaseGrantResponse granted -> {
-          var _ = current().setAttribute("id", granted.getID()); // the member may have chosen it
+          current().setAttribute("id", granted.getID()); // the member may have chosen it
         }
-        case LeaseKeepAliveResponse _ -> {
+        case LeaseKeepAliveResponse response -> {
           Span oldest = requests.poll();
           if (oldest != null) {
             oldest.end();
@@ -136,9 +136,9 @@ public final class CallTraces implements ServerInterceptor, AutoCloseable {
     /// Ends all spans. A second end has no effect.
     void end(Status status) {
       requests.forEach(Span::end);
-      var _ = call.setAttribute("rpc.response.status_code", status.getCode().name());
+      call.setAttribute("rpc.response.status_code", status.getCode().name());
       if (FAULTS.contains(status.getCode())) {
-        var _ = call.setStatus(StatusCode.ERROR, String.valueOf(status.getDescription()));
+        call.setStatus(StatusCode.ERROR, String.valueOf(status.getDescription()));
       }
       call.end();
     }
@@ -172,7 +172,7 @@ public final class CallTraces implements ServerInterceptor, AutoCloseable {
         Contexts.interceptCall(context, traced, headers, next)) {
       @Override
       public void onMessage(Q message) {
-        if (message instanceof Decoded.Message(var request, _)) {
+        if (message instanceof Decoded.Message(var request, var chargedBytes)) {
           RequestSpans.of(method, request, name -> within(span, name))
               .map(SpanBuilder::startSpan)
               .ifPresent(
@@ -224,7 +224,7 @@ public final class CallTraces implements ServerInterceptor, AutoCloseable {
     return (requester, command, loop, callback) -> {
       @Nullable Spans spans = CURRENT.get();
       Span request = spans == null ? Span.getInvalid() : spans.current();
-      var _ = request.addEvent("Send raft proposal");
+      request.addEvent("Send raft proposal");
       commands.submit(
           requester,
           command,
@@ -232,7 +232,7 @@ public final class CallTraces implements ServerInterceptor, AutoCloseable {
           new Proposals.Callback() {
             @Override
             public void applied(ApplyResult result) {
-              var _ = request.addEvent("Receive raft result");
+              request.addEvent("Receive raft result");
               callback.applied(result);
             }
 
@@ -247,7 +247,7 @@ public final class CallTraces implements ServerInterceptor, AutoCloseable {
   /// Sends the spans that have ended, and stops.
   @Override
   public void close() {
-    var _ = provider.shutdown().join(LAST_SPANS_SECONDS, TimeUnit.SECONDS);
-    var _ = channel.shutdownNow();
+    provider.shutdown().join(LAST_SPANS_SECONDS, TimeUnit.SECONDS);
+    channel.shutdownNow();
   }
 }

@@ -36,7 +36,7 @@ public final class ConfirmedReads {
   }
 
   public void whenConfirmed(Runnable read, Consumer<Status> failure) {
-    whenConfirmed(Need.EFFECT, _ -> read.run(), failure);
+    whenConfirmed(Need.EFFECT, ignored -> read.run(), failure);
   }
 
   /// Runs a read at an earlier revision. Such a read need not wait until all committed entries are

@@ -69,7 +69,7 @@ final class DecodedSize {
       FieldDescriptor field = type.findFieldByNumber(WireFormat.getTagFieldNumber(tag));
       if (field == null || WireFormat.getTagWireType(tag) != WireFormat.WIRETYPE_LENGTH_DELIMITED) {
         bytes += field != null && field.isRepeated() ? NUMBER_BYTES : 0;
-        var _ = input.skipField(tag);
+        input.skipField(tag);
       } else if (field.getType() == FieldDescriptor.Type.MESSAGE) {
         parents.push(new Parent(type, input.pushLimit(input.readRawVarint32())));
         type = field.getMessageType();

@@ -115,18 +115,19 @@ public final class GrpcErrors {
   /// The status for a command that the state machine has rejected.
   public static Status statusOf(Rejection rejection) {
     return switch (rejection) {
-      case Rejection.Compacted _ -> COMPACTED;
-      case Rejection.FutureRevision _ -> FUTURE_REVISION;
-      case Rejection.LeaseNotFound _ ->
+      case Rejection.Compacted compacted -> COMPACTED;
+      case Rejection.FutureRevision futureRevision -> FUTURE_REVISION;
+      case Rejection.LeaseNotFound leaseNotFound ->
           Status.NOT_FOUND.withDescription("etcdserver: requested lease not found");
-      case Rejection.LeaseExists _ ->
+      case Rejection.LeaseExists leaseExists ->
           Status.FAILED_PRECONDITION.withDescription("etcdserver: lease already exists");
-      case Rejection.LeaseTtlTooLarge _ ->
+      case Rejection.LeaseTtlTooLarge leaseTtlTooLarge ->
           Status.OUT_OF_RANGE.withDescription("etcdserver: too large lease TTL");
-      case Rejection.KeyNotFound _ -> KEY_NOT_FOUND;
-      case Rejection.KeptValuesTooLarge _ -> REQUEST_TOO_LARGE;
-      case Rejection.NoSpace _ -> NO_SPACE;
-      case Rejection.Corrupt _ -> Status.DATA_LOSS.withDescription("etcdserver: corrupt cluster");
+      case Rejection.KeyNotFound keyNotFound -> KEY_NOT_FOUND;
+      case Rejection.KeptValuesTooLarge keptValuesTooLarge -> REQUEST_TOO_LARGE;
+      case Rejection.NoSpace noSpace -> NO_SPACE;
+      case Rejection.Corrupt corrupt ->
+          Status.DATA_LOSS.withDescription("etcdserver: corrupt cluster");
       case Rejection.Membership(var refusal) -> statusOf(refusal);
       case Rejection.Auth(var refusal) -> statusOf(refusal);
     };
@@ -200,15 +201,16 @@ public final class GrpcErrors {
   /// timeout, the client receives a context error, as from etcd.
   public static Status statusOf(ProposalFailure failure) {
     return switch (failure) {
-      case ProposalFailure.NoLeader _ ->
+      case ProposalFailure.NoLeader noLeader ->
           Status.DEADLINE_EXCEEDED.withDescription("context deadline exceeded");
-      case ProposalFailure.TooManyRequests _ -> TOO_MANY_REQUESTS;
+      case ProposalFailure.TooManyRequests requests -> TOO_MANY_REQUESTS;
       case ProposalFailure.ChangeRefused(var refusal) -> statusOf(refusal);
-      case ProposalFailure.MembersOutdated _ ->
+      case ProposalFailure.MembersOutdated outdated ->
           refused("kvorum: not possible until every member has been upgraded");
-      case ProposalFailure.RequestTooLarge _ -> REQUEST_TOO_LARGE;
-      case ProposalFailure.StoppedBefore _, ProposalFailure.StoppedAfter _ -> STOPPED;
-      case ProposalFailure.Overtaken _ -> TIMED_OUT;
+      case ProposalFailure.RequestTooLarge requestTooLarge -> REQUEST_TOO_LARGE;
+      case ProposalFailure.StoppedBefore stoppedBefore -> STOPPED;
+      case ProposalFailure.StoppedAfter stoppedAfter -> STOPPED;
+      case ProposalFailure.Overtaken overtaken -> TIMED_OUT;
       case ProposalFailure.TimedOut(var suspicion) ->
           switch (suspicion) {
             case NONE -> TIMED_OUT;

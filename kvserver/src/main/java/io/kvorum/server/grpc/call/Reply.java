@@ -115,7 +115,7 @@ public final class Reply<A> {
   public void reset() {
     resettable.ifPresent(CallResets::reset);
     if (body.isPresent()) { // gRPC alone would keep the answer while the socket is full
-      var _ = body.get().after(Duration.ZERO, body.get()::reset);
+      body.get().after(Duration.ZERO, body.get()::reset);
     }
   }
 }

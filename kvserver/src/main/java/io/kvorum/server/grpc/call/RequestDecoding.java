@@ -205,7 +205,7 @@ final class RequestDecoding {
           }
         }
         case Decoded.Unreadable<Q>(var status) -> refuse(status);
-        case Decoded.Compressed<Q> _ -> throw new IllegalStateException("not inflated");
+        case Decoded.Compressed<Q> compressed -> throw new IllegalStateException("not inflated");
       }
     }
 

@@ -169,7 +169,7 @@ final class RequestMarshaller implements MethodDescriptor.Marshaller<Decoded<Mes
   @Override
   public InputStream stream(Decoded<Message> request) {
     return switch (request) {
-      case Decoded.Message<Message>(var message, _) ->
+      case Decoded.Message<Message>(var message, var chargedBytes) ->
           new ByteArrayInputStream(message.toByteArray());
       case Decoded.Compressed<Message>(var inflate) -> stream(inflate.get());
       case Decoded.Unreadable<Message>(var status) -> throw status.asRuntimeException();

@@ -87,15 +87,14 @@ public final class ResponseMemory {
     }
     deferrals = Math.min(deferrals + 1, MAX_DEFERRALS);
     isDeferred = true;
-    var _ =
-        stream
-            .get()
-            .after(
-                DEFERRAL,
-                () -> {
-                  isDeferred = false;
-                  loop.execute(goOn);
-                });
+    stream
+        .get()
+        .after(
+            DEFERRAL,
+            () -> {
+              isDeferred = false;
+              loop.execute(goOn);
+            });
     return false;
   }
 

@@ -58,7 +58,7 @@ public final class StreamReader {
 
   private static Optional<AuthRefusal> refusal(AuthState state, Requester who, KeyRange range) {
     return state.isEnabled()
-        ? state.refusal(who, RequiredAccess.reading(range), (_, _) -> false)
+        ? state.refusal(who, RequiredAccess.reading(range), (lease, condition) -> false)
         : Optional.empty();
   }
 }

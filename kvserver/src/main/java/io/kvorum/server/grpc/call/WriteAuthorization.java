@@ -71,7 +71,7 @@ public record WriteAuthorization(
   private Optional<AuthRefusal> denial(Requester requester, LogCommand.Builder command) {
     AuthState state = access.state();
     return state.isEnabled()
-        ? state.refusal(requester, RequiredAccess.of(command.build()), (_, _) -> true)
+        ? state.refusal(requester, RequiredAccess.of(command.build()), (lease, condition) -> true)
         : Optional.empty();
   }
 }

@@ -72,7 +72,7 @@ public final class Writes {
     if (quota.hasRoomFor(costBytes)) {
       return true;
     }
-    var _ =
+    var unused =
         raiseNoSpaceAlarm().thenRunAsync(() -> reply.fail(GrpcErrors.NO_SPACE), loops.current());
     return false;
   }
@@ -165,7 +165,7 @@ public final class Writes {
             .build();
     submitForMember(
         LogCommand.newBuilder().setAlarm(alarm),
-        _ -> {
+        ignored -> {
           raisingAlarm.set(null);
           raised.complete(null);
         });

@@ -124,7 +124,7 @@ public final class CallerStores {
         CompletableFuture<A> response =
             InnerCall.make(service, method, method.streamRequest(request));
         // Not chained: if the caller cancelled a dependent future, its action would never run.
-        var _ = response.whenComplete((_, _) -> account.release());
+        var unused = response.whenComplete((result, failure) -> account.release());
         return response;
       } finally {
         context.detach(before);
@@ -133,7 +133,7 @@ public final class CallerStores {
 
     /// Makes a request whose failure also ends the call of the client.
     <Q, A> void call(MethodDescriptor<Q, A> method, Q request, Reply<?> reply, Consumer<A> then) {
-      var _ =
+      var unused =
           call(method, request)
               .whenComplete(
                   (answer, failure) ->
@@ -193,7 +193,7 @@ public final class CallerStores {
       CompletableFuture<Long> first = new CompletableFuture<>();
       WatchStream stream = watches.open(new FirstEvent(first), loop);
       specs.forEach(spec -> stream.create(WatchRequests.create(spec.request())));
-      var _ = first.whenComplete((_, _) -> stream.close());
+      var unused = first.whenComplete((result, failure) -> stream.close());
       return first;
     }
 
@@ -218,19 +218,19 @@ public final class CallerStores {
     @Override
     public void send(WatchMessage message) {
       switch (message) {
-        case WatchMessage.Events(_, _, var events) ->
+        case WatchMessage.Events(var to, var at, var events) ->
             revision.complete(revisionOf(events.getFirst()));
-        case WatchMessage.ManyEvents(_, long at, var events) -> {
+        case WatchMessage.ManyEvents(var to, long at, var events) -> {
           events.close();
           revision.complete(at);
         }
-        case WatchMessage.Compacted _ -> revision.complete(0L);
-        case WatchMessage.Created _,
-            WatchMessage.Refused _,
-            WatchMessage.Denied _,
-            WatchMessage.Progress _,
-            WatchMessage.StreamProgress _,
-            WatchMessage.Cancelled _ -> {}
+        case WatchMessage.Compacted compacted -> revision.complete(0L);
+        case WatchMessage.Created created -> {}
+        case WatchMessage.Refused refused -> {}
+        case WatchMessage.Denied denied -> {}
+        case WatchMessage.Progress progress -> {}
+        case WatchMessage.StreamProgress streamProgress -> {}
+        case WatchMessage.Cancelled cancelled -> {}
       }
     }
 

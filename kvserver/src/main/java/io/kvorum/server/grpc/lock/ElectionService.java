@@ -44,7 +44,7 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
                     store,
                     reply,
                     GrpcErrors.NOT_ELECTED,
-                    (own, entered, _) ->
+                    (own, entered, ignored) ->
                         CampaignResponse.newBuilder()
                             .setHeader(entered)
                             .setLeader(
@@ -159,7 +159,7 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
     private void ask() {
       if (next.isDone() && call.isReady()) {
         next = observation.next();
-        var _ = next.whenComplete(this::heard);
+        var unused = next.whenComplete(this::heard);
       }
     }
 

@@ -34,7 +34,7 @@ public final class LockService extends LockGrpc.LockImplBase {
                     store,
                     reply,
                     GrpcErrors.LOCK_EXPIRED,
-                    (own, _, won) ->
+                    (own, ignored, won) ->
                         LockResponse.newBuilder().setHeader(won).setKey(own.key()).build())
                 .enter(request.getName(), lease, Optional.empty()));
   }

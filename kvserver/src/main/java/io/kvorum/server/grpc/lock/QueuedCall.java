@@ -127,7 +127,7 @@ final class QueuedCall<A> implements QueuedKey.Follower {
     if (own.isPresent()) {
       // The caller may have lost the right to do this, but others wait for the key.
       Txn removal = own.get().removal();
-      steps.next(_ -> store.txnOfMember(removal), _ -> {}, _ -> {});
+      steps.next(ignored -> store.txnOfMember(removal), response -> {}, failure -> {});
     } else {
       steps.end();
     }

@@ -53,9 +53,9 @@ final class BodyStream extends OutputStream {
   private void awaitTaken() {
     try {
       taken.get();
-    } catch (ExecutionException _) {
+    } catch (ExecutionException e) {
       throw new CallGone();
-    } catch (InterruptedException _) {
+    } catch (InterruptedException ex) {
       Thread.currentThread().interrupt();
       throw new CallGone();
     }

@@ -100,7 +100,7 @@ public final class LargeReads {
     private void execute(Executor pool, Optional<ReadLimit> limit) {
       try {
         pool.execute(() -> failing(reply, () -> run(limit)));
-      } catch (RejectedExecutionException _) {
+      } catch (RejectedExecutionException e) {
         reply.fail(GrpcErrors.STOPPED);
       }
     }
@@ -122,7 +122,7 @@ public final class LargeReads {
         } else {
           large = new LargeRead<>(reply, pinned, read);
         }
-      } catch (ReadLimit.Exceeded _) {
+      } catch (ReadLimit.Exceeded e) {
         execute(threads.bulk(), Optional.empty());
       } finally {
         if (large == null) {
@@ -150,7 +150,7 @@ public final class LargeReads {
       reply.fail(GrpcErrors.statusOf(refused));
     } catch (StatusRuntimeException refused) {
       reply.fail(refused.getStatus());
-    } catch (CallGone _) {
+    } catch (CallGone e) {
       // Nobody waits for the answer.
     }
   }
@@ -196,7 +196,7 @@ public final class LargeReads {
       Executor pool = isStreamed ? threads.streamed() : threads.bulk();
       try {
         context.run(() -> pool.execute(() -> send(reservation)));
-      } catch (RejectedExecutionException _) {
+      } catch (RejectedExecutionException e) {
         refuse(GrpcErrors.STOPPED);
       }
     }

@@ -75,7 +75,7 @@ final class RangeReads {
       return bytes <= AccessControl.INLINE.bytes() && connection.admits(bytes)
           ? Optional.of(response)
           : Optional.empty();
-    } catch (ReadLimit.Exceeded _) {
+    } catch (ReadLimit.Exceeded e) {
       return Optional.empty();
     }
   }

@@ -110,7 +110,7 @@ final class RangeStream {
     reading = true;
     try {
       streams.threads().execute(this::read);
-    } catch (RejectedExecutionException _) {
+    } catch (RejectedExecutionException e) {
       fail(GrpcErrors.STOPPED);
     }
   }

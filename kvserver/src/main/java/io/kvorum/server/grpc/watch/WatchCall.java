@@ -263,17 +263,19 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> implements Watch
         }
         yield isForbidden;
       }
-      case WatchMessage.Progress(long watchId, _) -> ending.contains(watchId);
-      case WatchMessage.StreamProgress _ -> !ending.isEmpty();
-      case WatchMessage.Denied(OptionalLong watchId, _, _) -> {
+      case WatchMessage.Progress(long watchId, var revision) -> ending.contains(watchId);
+      case WatchMessage.StreamProgress streamProgress -> !ending.isEmpty();
+      case WatchMessage.Denied(OptionalLong watchId, var reason, var revision) -> {
         watchId.ifPresent(ending::remove);
         yield false;
       }
-      case WatchMessage.Cancelled(long watchId, _) -> {
+      case WatchMessage.Cancelled(long watchId, var revision) -> {
         ending.remove(watchId);
         yield false;
       }
-      case WatchMessage.Created _, WatchMessage.Refused _, WatchMessage.Compacted _ -> false;
+      case WatchMessage.Created created -> false;
+      case WatchMessage.Refused refused -> false;
+      case WatchMessage.Compacted compacted -> false;
     };
   }
 
