@@ -87,10 +87,11 @@ class CertificateRenewalTest {
     }
   }
 
-  /// Replaces the authority as an operator does it: first everybody trusts the old and the new one,
-  /// then everybody presents a new certificate, and then nobody trusts the old one any more.
+  /// Rotates the CA as an operator would: trust both CAs, switch to new certificates, and then drop
+  /// the old CA. The last step closes the peer connections, so a forwarded write may time out and
+  /// need a retry. No valid client loses its connection or reads a stale value.
   @Test
-  void everyFileReplacedUnderLoad_failsNoValidClient_andCutsOffRevokedOnes() throws Exception {
+  void clusterUnderLoad_caRotated_disconnectsOnlyRevokedClients() throws Exception {
     Duration slowest = Duration.ZERO;
     for (int round = 1; round <= ROUNDS; round++) {
       Authority old = authority;
@@ -111,7 +112,7 @@ class CertificateRenewalTest {
         clients.finish(), ROUNDS, slowest.toMillis());
     for (Member member : cluster.members()) {
       OperatorWords.assertIn(member.place().output());
-      assertThat(lines(member, "both members have said goodbye")).isPositive();
+      assertThat(lines(member, "connection to peer ended")).isPositive();
     }
   }
 

@@ -1,7 +1,6 @@
 package io.kvorum.server.tls;
 
 import com.google.protobuf.ByteString;
-import io.kvorum.raft.peer.PeerEncryption;
 import io.kvorum.server.config.MemberConfig.TlsConfig;
 import io.kvorum.server.config.Words;
 import io.kvorum.server.tls.CertificateRule.Presenter;
@@ -56,9 +55,6 @@ public final class Tls implements AutoCloseable {
   private static final Duration HANDSHAKE = Duration.ofSeconds(10);
 
   private static final long RENEWAL_MILLIS = 1_000;
-
-  /// How long two members may take to end a connection without losing a message (decision 8).
-  private static final long GOODBYE_MILLIS = 2_000;
 
   /// The names in the certificate of the other end. The thread that makes the handshake reads them.
   private static final AttributeKey<CertificateNames> NAMES = AttributeKey.valueOf("names");
@@ -365,16 +361,7 @@ public final class Tls implements AutoCloseable {
     ChannelHandlerContext encryption = channel.pipeline().context(SslHandler.class);
     if (encryption != null && !credentials.rule().stillAccepts(other.chain(), other.presenter())) {
       rejected(channel, "its certificate is revoked or no longer trusted");
-      Runnable close =
-          () -> {
-            var unused = encryption.close();
-          };
-      if (side == Side.PEER) {
-        channel.pipeline().fireUserEventTriggered(PeerEncryption.Notice.CLOSING);
-        var unused = encryption.executor().schedule(close, GOODBYE_MILLIS, TimeUnit.MILLISECONDS);
-      } else {
-        close.run();
-      }
+      var unused = encryption.close();
     }
   }
 

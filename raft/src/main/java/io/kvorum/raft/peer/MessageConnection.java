@@ -6,7 +6,6 @@ import io.kvorum.raft.RaftMessage.SnapshotOffer;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.peer.WireCodec.Decoded;
 import io.netty.buffer.ByteBuf;
-import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
@@ -15,7 +14,6 @@ import java.io.UncheckedIOException;
 import java.util.Collections;
 import java.util.Iterator;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -45,8 +43,6 @@ final class MessageConnection extends ChannelInboundHandlerAdapter {
   private boolean hasReceived;
   private @Nullable PeerLink sender; // null while this member sends nothing over the connection
   private Iterator<Envelope> parts = Collections.emptyIterator(); // of a message that is being sent
-  private boolean hasSaidGoodbye;
-  private boolean hasHeardGoodbye;
   private boolean hasEnded;
 
   /// @param dialled where this member has connected to; empty if the peer has opened the connection
@@ -82,17 +78,12 @@ final class MessageConnection extends ChannelInboundHandlerAdapter {
 
   /// Whether this member may send over the connection.
   boolean isWritable() {
-    return !hasEnded && !hasSaidGoodbye && (dialled.isPresent() || isTwoWay);
+    return !hasEnded && (dialled.isPresent() || isTwoWay);
   }
 
   /// Whether a message of the peer has arrived.
   boolean hasReceived() {
     return hasReceived;
-  }
-
-  /// Whether the peer has agreed to end the connection, so that another one should follow at once.
-  boolean hasHeardGoodbye() {
-    return hasHeardGoodbye;
   }
 
   /// The memory that the peer's incomplete frame and message will take when they are complete.
@@ -111,7 +102,7 @@ final class MessageConnection extends ChannelInboundHandlerAdapter {
   long write(OutgoingQueue queue) {
     long written = 0;
     ByteBuf batch = null;
-    while (channel.isWritable() && !hasSaidGoodbye) {
+    while (channel.isWritable()) {
       Envelope next = next(queue);
       if (next == null) {
         break;
@@ -174,19 +165,16 @@ final class MessageConnection extends ChannelInboundHandlerAdapter {
 
   @Override
   public void channelRead(ChannelHandlerContext context, Object message) {
-    if (hasEnded || hasHeardGoodbye) {
+    if (hasEnded) {
       return;
     }
     if (message instanceof FrameDecoder.BadFrame bad) {
       refuse(bad.reason());
     } else if (message instanceof byte[] frame) {
       receivedBytes += FrameDecoder.LENGTH_BYTES + frame.length;
-      Decoded said = WireCodec.decode(frame);
-      if (said instanceof Decoded.Goodbye) { // does not mean that the peer begins to send here
-        take(said);
-      } else if (dialled.isEmpty() || isTwoWay) {
+      if (dialled.isEmpty() || isTwoWay) {
         noteFirst();
-        receive(said);
+        receive(WireCodec.decode(frame));
       } else {
         ignore();
       }
@@ -247,7 +235,6 @@ final class MessageConnection extends ChannelInboundHandlerAdapter {
           links.invited(from);
         }
       }
-      case Decoded.Goodbye() -> answerGoodbye();
       case Decoded.Part part -> refuse("member %s sent parts of a part".formatted(peer));
       case Decoded.Unknown() -> links.listener().droppedIncoming(peer);
       case Decoded.Malformed(var reason) ->
@@ -271,52 +258,6 @@ final class MessageConnection extends ChannelInboundHandlerAdapter {
       links.listener().droppedIncoming(peer);
     }
     return isAddressed;
-  }
-
-  @Override
-  public void userEventTriggered(ChannelHandlerContext context, Object event) {
-    if (event == PeerEncryption.Notice.CLOSING) {
-      sayGoodbye();
-    } else {
-      context.fireUserEventTriggered(event);
-    }
-  }
-
-  /// Stops sending, and closes the connection when the peer has done the same, or after a timeout.
-  void closeGracefully() {
-    sayGoodbye();
-    var unused =
-        channel
-            .eventLoop()
-            .schedule(
-                () -> end("the peer did not respond to the goodbye"),
-                links.sockets().limits().handshake().toMillis(),
-                TimeUnit.MILLISECONDS);
-  }
-
-  /// Writes the rest of a long message, and then the last one.
-  private void sayGoodbye() {
-    if (!hasSaidGoodbye) {
-      hasSaidGoodbye = true;
-      parts.forEachRemaining(this::writeAlone);
-      writeAlone(WireCodec.encodeGoodbye(links.self().member(), peer));
-      channel.flush();
-    }
-  }
-
-  private void writeAlone(Envelope message) {
-    ByteBuf frame =
-        channel.alloc().directBuffer(FrameDecoder.LENGTH_BYTES + message.getSerializedSize());
-    put(message, frame);
-    var unused = channel.write(frame);
-  }
-
-  private void answerGoodbye() {
-    hasHeardGoodbye = true;
-    sayGoodbye();
-    channel
-        .writeAndFlush(Unpooled.EMPTY_BUFFER)
-        .addListener(future -> end("both members have said goodbye"));
   }
 
   @Override

@@ -27,12 +27,6 @@ public interface PeerEncryption {
         }
       };
 
-  /// What the encryption tells the handlers of a connection, as a user event of Netty.
-  enum Notice {
-    /// The connection will be closed soon, because its certificate is no longer accepted.
-    CLOSING
-  }
-
   /// Encrypts a connection that was accepted at an encrypted address. Called by the event loop
   /// before the channel has any other handler.
   void accept(Channel channel);

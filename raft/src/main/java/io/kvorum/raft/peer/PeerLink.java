@@ -4,20 +4,17 @@ import io.kvorum.raft.Envelope;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.peer.PeerListener.Direction;
 import java.util.List;
-import java.util.concurrent.ScheduledFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Sends messages to one peer over one connection at a time. Usually this member has opened it. If
-/// the peer cannot be connected to, the link uses the connection that the peer has opened, for as
-/// long as that one lives.
+/// Sends messages to one peer over one connection at a time. The connection is normally outbound;
+/// if the peer cannot be dialed, the link falls back to the peer's inbound connection.
 ///
-/// A message is sent at most once. When a connection breaks, the messages that wait for it are
-/// dropped. When it ends with a goodbye, they wait a while for the next one (decision 8). Owned by
-/// the event loop. Any thread may call [#send], which uses only the queue and the flags.
+/// Delivery is at most once: queued messages are dropped when the connection closes, and so are new
+/// ones until it is reestablished (decision 8). Confined to the event loop, except for [#send],
+/// which touches only the queue and the flags.
 final class PeerLink {
   private static final Logger LOG = LoggerFactory.getLogger(PeerLink.class);
 
@@ -29,13 +26,10 @@ final class PeerLink {
 
   private final AtomicBoolean isDrainScheduled = new AtomicBoolean();
   private final AtomicBoolean isReportedUnreachable = new AtomicBoolean();
-
-  /// Whether there is a connection, or the next one is awaited after a goodbye.
-  private volatile boolean takesMessages;
+  private volatile boolean takesMessages; // whether there is a connection
 
   private @Nullable MessageConnection connection; // null unless connected
   private @Nullable MessageConnection theirs; // the newest one that the peer has opened
-  private @Nullable ScheduledFuture<?> patience; // ends the wait after a goodbye
   private boolean isClosed;
 
   PeerLink(PeerLinks links, MemberId peer, Backoff backoff) {
@@ -180,12 +174,7 @@ final class PeerLink {
 
   /// This member has connected to the peer.
   void use(MessageConnection open) {
-    if (patience != null) {
-      patience.cancel(false);
-    }
-    if (!takesMessages) {
-      queue.clear(); // a late sender may have queued a message for the connection before
-    }
+    queue.clear(); // a racing sender may have queued a message for the previous connection
     isReportedUnreachable.set(false);
     connection = open;
     open.carry(this);
@@ -199,11 +188,10 @@ final class PeerLink {
   void ended(MessageConnection ending, String reason) {
     connection = null;
     pings.end();
-    if (ending.hasHeardGoodbye() && !isClosed) {
-      long millis = links.sockets().limits().handshake().toMillis();
-      patience = links.sockets().loop().schedule(this::giveUp, millis, TimeUnit.MILLISECONDS);
-    } else {
-      giveUp();
+    takesMessages = false;
+    queue.clear();
+    if (!isClosed) {
+      reportUnreachable();
     }
     LOG.atInfo()
         .addKeyValue("peer", peer)
@@ -215,19 +203,10 @@ final class PeerLink {
     }
   }
 
-  /// Drops the messages that wait, and all others until there is a new connection.
-  private void giveUp() {
-    takesMessages = false;
-    queue.clear();
-    if (!isClosed) {
-      reportUnreachable();
-    }
-  }
-
-  /// Replaces the connection, if there is one, without losing a message.
-  void reconnect() {
+  /// Closes the connection, if there is one. The link then reconnects as after any other failure.
+  void reconnect(String reason) {
     if (connection != null) {
-      connection.closeGracefully();
+      connection.end(reason);
     }
   }
 

@@ -149,8 +149,9 @@ public final class PeerLinks implements AutoCloseable {
   }
 
   private void reconnectAll() {
-    List.copyOf(incoming.values()).forEach(MessageConnection::closeGracefully);
-    links.values().forEach(PeerLink::reconnect);
+    String reason = "the backup fingerprint changed";
+    List.copyOf(incoming.values()).forEach(connection -> connection.end(reason));
+    links.values().forEach(link -> link.reconnect(reason));
   }
 
   /// Where a peer is to be found, as told last; nowhere if it is none.

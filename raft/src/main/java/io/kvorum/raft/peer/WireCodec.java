@@ -8,7 +8,6 @@ import io.kvorum.proto.peer.AppendReply.Outdated;
 import io.kvorum.proto.peer.AppendRequest;
 import io.kvorum.proto.peer.EntryKind;
 import io.kvorum.proto.peer.ForwardedProposal;
-import io.kvorum.proto.peer.Goodbye;
 import io.kvorum.proto.peer.HeartbeatReply;
 import io.kvorum.proto.peer.HeartbeatRequest;
 import io.kvorum.proto.peer.Part;
@@ -136,11 +135,6 @@ public final class WireCodec {
         .build();
   }
 
-  /// Encodes the last message on a connection.
-  static io.kvorum.proto.peer.Envelope encodeGoodbye(MemberId from, MemberId to) {
-    return addressed(from, to).setGoodbye(Goodbye.getDefaultInstance()).build();
-  }
-
   private static io.kvorum.proto.peer.Envelope.Builder addressed(MemberId from, MemberId to) {
     return io.kvorum.proto.peer.Envelope.newBuilder().setFrom(from.value()).setTo(to.value());
   }
@@ -192,9 +186,6 @@ public final class WireCodec {
 
     /// The sender has a snapshot for the receiver, and asks it for a connection.
     record Invited(MemberId from, MemberId to) implements Decoded {}
-
-    /// The sender's last message on this connection.
-    record Goodbye() implements Decoded {}
 
     /// A part of a message of `totalBytes`.
     record Part(int totalBytes, ByteString content) implements Decoded {}

@@ -52,9 +52,6 @@ final class WireReader {
       if (wire.hasSnapshotInvitation()) {
         return new Decoded.Invited(from, to);
       }
-      if (wire.hasGoodbye()) {
-        return new Decoded.Goodbye();
-      }
       if (wire.hasPart()) {
         return new Decoded.Part(wire.getPart().getTotalBytes(), wire.getPart().getContent());
       }
@@ -138,7 +135,6 @@ final class WireReader {
           PING,
           PONG,
           SNAPSHOT_INVITATION,
-          GOODBYE,
           PART,
           MESSAGE_NOT_SET ->
           throw new UnknownKind();
