@@ -227,7 +227,6 @@ final class ClientApi {
       AccessControl access, Writes writes, ConfirmedReads confirmed, LargeReads large) {
     KvReads reads =
         new KvReads(
-            access,
             confirmed,
             headers,
             large,

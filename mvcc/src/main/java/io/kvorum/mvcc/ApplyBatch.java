@@ -85,12 +85,6 @@ public final class ApplyBatch {
     pause.run();
   }
 
-  /// Whether a command is running and has changed a key, so that it is certain to create a
-  /// revision.
-  public boolean isCreatingRevision() {
-    return open != null && open.hasChanges();
-  }
-
   /// Whether so much has changed that no further command should be added to this batch. A command
   /// may change much more than it contains.
   public boolean isLarge() {

@@ -210,7 +210,8 @@ class LargeCommandsTest {
     var _ = KVGrpc.newBlockingStub(channel).put(PutRequest.newBuilder().setKey(OTHER).build());
   }
 
-  /// Reads one of the keys at a revision at which all keys existed.
+  /// Reads one of the keys at a revision before the delete. The read is serializable, so it runs
+  /// while the command is being applied instead of waiting for it.
   private static void readPast(ManagedChannel channel, RangeResponse full) {
     RangeResponse found =
         KVGrpc.newBlockingStub(channel)
@@ -218,6 +219,7 @@ class LargeCommandsTest {
                 RangeRequest.newBuilder()
                     .setKey(key(KEYS / 2))
                     .setRevision(full.getHeader().getRevision())
+                    .setSerializable(true)
                     .build());
     assertThat(found.getKvsCount()).isEqualTo(1);
   }

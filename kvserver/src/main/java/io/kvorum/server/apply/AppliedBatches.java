@@ -23,7 +23,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.LongSupplier;
-import org.jspecify.annotations.Nullable;
 
 /// Applies committed entries to the store in batches. After each batch it publishes the results in
 /// the order on which readers rely: the store, the events for watchers, the [ClusterState], the
@@ -44,7 +43,7 @@ final class AppliedBatches {
   private StateMachine machine;
   private volatile ClusterState published;
   private EntryId applied;
-  private @Nullable ApplyBatch open; // null outside of apply()
+  private boolean isBatchOpen;
 
   /// Continues after the last entry that the store has applied.
   ///
@@ -80,11 +79,6 @@ final class AppliedBatches {
     return machine.leases();
   }
 
-  /// See [StateMachine#mayRefusePuts].
-  boolean mayRefusePuts() {
-    return machine.mayRefusePuts();
-  }
-
   /// The index up to which readers see the effect of every entry. Any thread may call this method.
   AppliedIndex appliedIndex() {
     return appliedIndex;
@@ -104,6 +98,7 @@ final class AppliedBatches {
   void apply(List<Entry> entries, LongSupplier clock, Runnable meanwhile) {
     long compactedBefore = store.compactedRevision();
     ApplyBatch batch = store.newBatch(meanwhile);
+    isBatchOpen = true;
     long batchEndNanos = clock.getAsLong() + MAX_BATCH_NANOS;
     boolean hasEndedLeases = false;
     List<Answered> answered = new ArrayList<>();
@@ -122,12 +117,11 @@ final class AppliedBatches {
         batchEndNanos = clock.getAsLong() + MAX_BATCH_NANOS;
         answered.clear();
       }
-      open = batch;
       batch.pause();
       apply(entry, command, batch, clock, answered);
       hasEndedLeases = command.isPresent() && endsLeases(command.get());
     }
-    open = null;
+    isBatchOpen = false;
     publish(commit(batch, clock), answered);
     if (store.compactedRevision() > compactedBefore) {
       // A failure reaches the member through MvccStore.onFailure.
@@ -139,15 +133,10 @@ final class AppliedBatches {
     return CommandTraits.of(command.getCommandCase()).effect() == CommandTraits.Effect.ENDED_LEASES;
   }
 
-  /// Whether the running command has changed a key, and everything before it is published.
-  boolean isCreatingNextRevision() {
-    return open != null && open.isCreatingRevision() && applied.index() == appliedIndex.get();
-  }
-
   /// Commits a batch without commands, so that the store can write its own data. While another
   /// batch is open this does nothing, because the commit of that batch has the same effect.
   void commitEmpty() {
-    if (open != null) {
+    if (isBatchOpen) {
       return;
     }
     publish(store.newBatch().commit(applied.index(), applied.term()), List.of());

@@ -10,11 +10,9 @@ import io.kvorum.server.propose.ApplyBacklog;
 import io.kvorum.server.propose.LoopTasks;
 import io.kvorum.server.propose.Proposals;
 import io.kvorum.server.read.AppliedIndex;
-import io.kvorum.server.read.Foresight;
 import io.kvorum.server.read.LinearizableReads;
 import java.util.ArrayDeque;
 import java.util.List;
-import java.util.Optional;
 import java.util.Queue;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -32,7 +30,6 @@ public final class Applier implements AutoCloseable {
   /// to three turns.
   private static final long SLICE_NANOS = 250_000;
 
-  private final MvccStore store;
   private final ApplyListener listener;
   private final ApplyLimits limits;
   private final LongSupplier nanoClock;
@@ -45,7 +42,6 @@ public final class Applier implements AutoCloseable {
   private final Thread thread = Thread.ofPlatform().name("apply").unstarted(this::run);
   private final Queue<ApplyInbox.Task> tasks = new ArrayDeque<>();
   private CommittedAhead ahead; // this and the following fields are owned by the thread
-  private Optional<RevisionForecast> forecast = Optional.empty();
   private long sliceEndNanos;
   private long nextTickNanos;
 
@@ -59,7 +55,6 @@ public final class Applier implements AutoCloseable {
       ApplyMeter meter,
       ApplyLimits limits,
       LongSupplier nanoClock) {
-    this.store = store;
     this.listener = listener;
     this.limits = limits;
     this.nanoClock = nanoClock;
@@ -197,7 +192,7 @@ public final class Applier implements AutoCloseable {
     ahead.look(taken);
     ahead.look(inbox.entriesAfter(ahead.index()));
     LoopTasks answers = new LoopTasks();
-    appliedIndex().foresee(foresight(taken), answers);
+    appliedIndex().advanceLookaheadTo(ahead.index(), answers);
     answers.dispatch();
     leases.servesWithin(ahead);
     tasks.addAll(inbox.takeTasks());
@@ -213,24 +208,6 @@ public final class Applier implements AutoCloseable {
         || leases.hasPostponedRequests()
         || inbox.hasTasks()
         || appliedIndex().hasWaitingReads();
-  }
-
-  private Foresight foresight(List<Entry> taken) {
-    if (!batches.isCreatingNextRevision()) {
-      return new Foresight(ahead.index(), 0, 0);
-    }
-    long applied = batches.applied().index();
-    if (forecast.filter(known -> known.beginsAt(applied + 1)).isEmpty()) {
-      Entry running = CommittedAhead.after(applied, taken).getFirst();
-      forecast =
-          Optional.of(new RevisionForecast(running, store.head(), batches.mayRefusePuts(), ahead));
-    }
-    RevisionForecast known = forecast.orElseThrow();
-    known.look(taken);
-    if (known.isOpen()) {
-      known.look(inbox.entriesAfter(known.index()));
-    }
-    return known.foresight();
   }
 
   /// Runs the tasks that have arrived, and checks which leases are due.
@@ -253,7 +230,6 @@ public final class Applier implements AutoCloseable {
     batches.install(snapshot);
     leases.takeOver(batches.leases());
     ahead = new CommittedAhead(batches.leases().all());
-    forecast = Optional.empty();
     listener.applied(batches.applied().index());
   }
 

@@ -52,7 +52,7 @@ final class CommittedAhead {
   }
 
   /// Returns the part of a list of consecutive entries that comes after `index`.
-  static List<Entry> after(long index, List<Entry> entries) {
+  private static List<Entry> after(long index, List<Entry> entries) {
     long known = entries.isEmpty() ? 0 : index + 1 - entries.getFirst().index();
     return entries.subList(Math.clamp(known, 0, entries.size()), entries.size());
   }

@@ -11,9 +11,9 @@ import io.kvorum.proto.etcd.TxnRequest;
 import io.kvorum.server.command.CommandTraits;
 import java.util.List;
 
-/// Predicts which commands may scan or change many keys. Each of them begins a new batch, so that
-/// neither the responses to earlier commands nor historical reads wait for it (decision 19). A
-/// wrong prediction costs time, but never changes a response.
+/// Predicts which commands may scan or change many keys. Each of them starts a new batch, so that
+/// the responses to earlier commands do not wait for it (decision 19). A wrong prediction costs
+/// time, but never changes a response.
 ///
 /// Owned by the thread `apply`.
 final class LargeCommands {
@@ -24,7 +24,7 @@ final class LargeCommands {
 
   static boolean isLarge(LogCommand command, ApplyBatch before) {
     return switch (CommandTraits.of(command.getCommandCase()).effect()) {
-      case NO_KEYS, ONE_KEY, LATER_REQUESTS -> false;
+      case BOUNDED -> false;
       case RANGES ->
           command.hasTxn()
               ? isLarge(command.getTxn(), before)

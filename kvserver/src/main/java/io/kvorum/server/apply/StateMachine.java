@@ -46,11 +46,6 @@ final class StateMachine {
     return new ClusterState(alarms.alarms(), members.membership(), members.version());
   }
 
-  /// Whether the next puts may be refused because of an alarm or for want of permission.
-  boolean mayRefusePuts() {
-    return !alarms.alarms().isEmpty() || auth.isEnabled();
-  }
-
   ApplyResult execute(LogCommand command, Execution execution) {
     Optional<Rejection> forbidden = alarms.forbids(command);
     if (forbidden.isEmpty()) {

@@ -1,9 +1,7 @@
 package io.kvorum.server.command;
 
+import static io.kvorum.server.command.CommandTraits.Effect.BOUNDED;
 import static io.kvorum.server.command.CommandTraits.Effect.ENDED_LEASES;
-import static io.kvorum.server.command.CommandTraits.Effect.LATER_REQUESTS;
-import static io.kvorum.server.command.CommandTraits.Effect.NO_KEYS;
-import static io.kvorum.server.command.CommandTraits.Effect.ONE_KEY;
 import static io.kvorum.server.command.CommandTraits.Effect.RANGES;
 import static io.kvorum.server.command.CommandTraits.Patience.FAILS;
 import static io.kvorum.server.command.CommandTraits.Patience.WAITS;
@@ -31,7 +29,7 @@ import java.util.Optional;
 /// @param priority whether the command may use the reserve of an overloaded member
 /// @param patience what happens to the command while no leader can accept it
 /// @param refusedUnder the alarms under which the state machine refuses the command
-/// @param effect what the command may change for later requests
+/// @param effect how many keys the command can change
 /// @param level the feature level from which on all members know the command. It is not proposed
 ///   before the cluster has reached this level
 public record CommandTraits(
@@ -77,18 +75,14 @@ public record CommandTraits(
     ANY_ALARM
   }
 
-  /// What a command may change for later requests.
+  /// How many keys a command can change.
   public enum Effect {
-    /// Nothing that is listed below. The command may change members or versions, or grant leases.
-    NO_KEYS,
-    /// One key, which the command puts. It creates exactly one revision unless it is refused.
-    ONE_KEY,
-    /// Any number of keys, or none.
+    /// At most one.
+    BOUNDED,
+    /// Any number of keys in the ranges that it names.
     RANGES,
-    /// Leases. The command ends them and deletes all keys that are attached to them.
-    ENDED_LEASES,
-    /// Which revisions can be read, or which later requests are refused.
-    LATER_REQUESTS
+    /// All keys attached to the leases that it revokes.
+    ENDED_LEASES
   }
 
   /// Returns the description of a command.
@@ -98,22 +92,22 @@ public record CommandTraits(
 
   private static CommandTraits describe(CommandCase command) {
     return switch (command) {
-      case PUT -> etcd("Put", ORDINARY, WAITS, ANY_ALARM, ONE_KEY);
+      case PUT -> etcd("Put", ORDINARY, WAITS, ANY_ALARM, BOUNDED);
       case DELETE_RANGE -> etcd("DeleteRange", ORDINARY, WAITS, CORRUPT, RANGES);
       case TXN -> etcd("Txn", ORDINARY, WAITS, ANY_ALARM, RANGES);
-      case COMPACTION -> etcd("Compaction", RESERVED, WAITS, CORRUPT, LATER_REQUESTS);
-      case LEASE_GRANT -> etcd("LeaseGrant", ORDINARY, WAITS, ANY_ALARM, NO_KEYS);
+      case COMPACTION -> etcd("Compaction", RESERVED, WAITS, CORRUPT, BOUNDED);
+      case LEASE_GRANT -> etcd("LeaseGrant", ORDINARY, WAITS, ANY_ALARM, BOUNDED);
       case LEASE_REVOKE -> etcd("LeaseRevoke", RESERVED, WAITS, CORRUPT, ENDED_LEASES);
       case LEASE_EXPIRY -> own(RESERVED, FAILS, CORRUPT, ENDED_LEASES);
-      case LEASE_CHECKPOINTS -> etcd("LeaseCheckpoint", RESERVED, FAILS, NO_ALARM, NO_KEYS);
-      case ALARM -> etcd("Alarm", RESERVED, WAITS, NO_ALARM, LATER_REQUESTS);
-      case MEMBER_ATTRIBUTES -> etcd("ClusterMemberAttrSet", RESERVED, WAITS, NO_ALARM, NO_KEYS);
-      case CLUSTER_VERSION -> etcd("ClusterVersionSet", RESERVED, WAITS, NO_ALARM, NO_KEYS);
-      case MEMBER_CHANGE, MEMBER_ADDRESSES -> own(RESERVED, WAITS, NO_ALARM, NO_KEYS);
-      case AUTH_CHANGE -> own(RESERVED, WAITS, NO_ALARM, LATER_REQUESTS);
-      case LOGIN -> etcd("Authenticate", RESERVED, WAITS, NO_ALARM, NO_KEYS);
+      case LEASE_CHECKPOINTS -> etcd("LeaseCheckpoint", RESERVED, FAILS, NO_ALARM, BOUNDED);
+      case ALARM -> etcd("Alarm", RESERVED, WAITS, NO_ALARM, BOUNDED);
+      case MEMBER_ATTRIBUTES -> etcd("ClusterMemberAttrSet", RESERVED, WAITS, NO_ALARM, BOUNDED);
+      case CLUSTER_VERSION -> etcd("ClusterVersionSet", RESERVED, WAITS, NO_ALARM, BOUNDED);
+      case MEMBER_CHANGE, MEMBER_ADDRESSES -> own(RESERVED, WAITS, NO_ALARM, BOUNDED);
+      case AUTH_CHANGE -> own(RESERVED, WAITS, NO_ALARM, BOUNDED);
+      case LOGIN -> etcd("Authenticate", RESERVED, WAITS, NO_ALARM, BOUNDED);
       // A newer program has written the command. The state machine stops the member.
-      case COMMAND_NOT_SET -> own(ORDINARY, FAILS, NO_ALARM, NO_KEYS);
+      case COMMAND_NOT_SET -> own(ORDINARY, FAILS, NO_ALARM, BOUNDED);
     };
   }
 

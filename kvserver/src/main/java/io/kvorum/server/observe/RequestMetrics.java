@@ -107,20 +107,10 @@ public final class RequestMetrics {
           new LinearizableReads.Callback() {
             @Override
             public void ready() {
-              count();
-              callback.ready();
-            }
-
-            @Override
-            public void pastReady(long revision) {
-              count();
-              callback.pastReady(revision);
-            }
-
-            private void count() {
               if (nanoClock.getAsLong() - startNanos > SLOW_READ_NANOS) {
                 slowReads.increment();
               }
+              callback.ready();
             }
 
             @Override

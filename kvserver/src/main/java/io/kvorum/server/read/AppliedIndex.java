@@ -6,13 +6,14 @@ import io.kvorum.server.propose.LoopTasks;
 import java.util.Comparator;
 import java.util.PriorityQueue;
 
-/// The last log index whose effects readers of this member see, and the reads that wait until it
-/// reaches theirs.
+/// The last log index whose effects are visible to readers, and the reads that are waiting for it
+/// to reach their read index.
 ///
-/// Some reads need not wait for a slow command or a backlog: see [Foresight].
+/// Lease requests only wait for the *lookahead index*: the last committed entry that the applier
+/// has scanned for lease revocations. That lets keep-alives overtake a slow command (decision 19).
 ///
-/// The thread `apply` advances the index after a batch has become visible; any thread may read it.
-/// The lock guards the queue only, and no callback runs while it is held.
+/// Only the `apply` thread advances the indexes; any thread may read them. Callbacks never run
+/// under the lock.
 public final class AppliedIndex {
   private final Object lock = new Object();
 
@@ -21,7 +22,7 @@ public final class AppliedIndex {
       new PriorityQueue<>(Comparator.comparingLong(WaitingRead::index));
 
   private volatile long index;
-  private volatile Foresight foresight = Foresight.NONE;
+  private volatile long lookaheadIndex;
 
   public AppliedIndex(long index) {
     this.index = index;
@@ -49,15 +50,16 @@ public final class AppliedIndex {
     }
   }
 
-  /// Publishes what is known about the committed entries that are not applied yet. Adds the
-  /// callbacks of the reads that need no more than this to `tasks`.
-  public void foresee(Foresight newest, LoopTasks tasks) {
-    if (newest.equals(foresight)) {
+  /// Publishes that the entries up to `scanned` have been scanned for lease revocations. Adds the
+  /// callbacks of the lease requests that were waiting for this to `tasks`.
+  public void advanceLookaheadTo(long scanned, LoopTasks tasks) {
+    if (scanned == lookaheadIndex) {
       return;
     }
     synchronized (lock) {
-      foresight = newest;
-      queue.removeIf(waiting -> waiting.read().succeedAhead(waiting.index(), newest, tasks));
+      lookaheadIndex = scanned;
+      queue.removeIf(
+          waiting -> waiting.index() <= scanned && waiting.read().succeedIfLeaseRequest(tasks));
     }
   }
 
@@ -66,7 +68,7 @@ public final class AppliedIndex {
   void release(long atIndex, PendingRead read, LoopTasks tasks) {
     synchronized (lock) {
       if (atIndex > index) {
-        if (!read.succeedAhead(atIndex, foresight, tasks)) {
+        if (atIndex > lookaheadIndex || !read.succeedIfLeaseRequest(tasks)) {
           queue.add(new WaitingRead(atIndex, read));
         }
         return;

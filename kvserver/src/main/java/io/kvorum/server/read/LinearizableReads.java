@@ -66,8 +66,6 @@ public final class LinearizableReads implements AutoCloseable {
   public enum Need {
     /// Readers see their effects.
     EFFECT,
-    /// They leave earlier revisions readable.
-    PAST,
     /// It is known which leases they end or grant.
     LEASES
   }
@@ -84,13 +82,6 @@ public final class LinearizableReads implements AutoCloseable {
   public interface Callback {
     /// The read may run: what it needs is true now.
     void ready();
-
-    /// Called instead of [#ready] for a read with [Need#PAST] while a large command is being
-    /// applied. Earlier revisions can be read already; `revision` will be the newest one when the
-    /// entries that were committed before the read are applied.
-    default void pastReady(long revision) {
-      ready();
-    }
 
     /// The read must not run.
     void failed(ReadFailure failure);

@@ -36,21 +36,14 @@ final class PendingRead {
     tasks.add(loop, callback::ready);
   }
 
-  /// Succeeds if this read needs no more than what is known about the entries up to `index`.
-  /// Returns whether it did; the caller must then remove it from its list.
-  boolean succeedAhead(long index, Foresight foresight, LoopTasks tasks) {
-    boolean isReady =
-        switch (need) {
-          case EFFECT -> false;
-          case PAST -> index <= foresight.pastIndex();
-          case LEASES -> index <= foresight.leasesIndex();
-        };
-    if (isReady) {
-      pending.decrementAndGet();
-      boolean isPast = need == Need.PAST;
-      tasks.add(loop, isPast ? () -> callback.pastReady(foresight.revision()) : callback::ready);
+  /// Completes this read if it belongs to a lease request. If this returns true, the caller must
+  /// remove the read from its list.
+  boolean succeedIfLeaseRequest(LoopTasks tasks) {
+    boolean isLeaseRequest = need == Need.LEASES;
+    if (isLeaseRequest) {
+      succeed(tasks);
     }
-    return isReady;
+    return isLeaseRequest;
   }
 
   void fail(ReadFailure failure, LoopTasks tasks) {

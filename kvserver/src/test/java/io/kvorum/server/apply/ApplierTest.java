@@ -28,7 +28,6 @@ import io.kvorum.server.propose.ProposalFailure;
 import io.kvorum.server.propose.ProposalLimits;
 import io.kvorum.server.propose.Proposals;
 import io.kvorum.server.read.LinearizableReads;
-import io.kvorum.server.read.ReadFailure;
 import io.kvorum.server.read.ReadLimits;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -241,19 +240,6 @@ class ApplierTest {
     assertThat(answers).containsExactly("done", new Lessor.KeepAlive.Gone().toString());
   }
 
-  /// The transaction may not create a revision, so the header of a historical read is unknown.
-  @Test
-  void txnThatChangesNothing_inProgress_noRevisionIsPredicted() {
-    TxnRequest.Builder txn = TxnRequest.newBuilder();
-    txn.addCompare(exists(Workbench.bytes("k")).setRangeEnd(Workbench.bytes("l")));
-    txn.addFailureBuilder().setRequestDeleteRange(deleteAll().getDeleteRange());
-
-    List<String> answers =
-        answersAround(List.of(LogCommand.newBuilder().setTxn(txn)), this::readThePast);
-
-    assertThat(answers).startsWith("done");
-  }
-
   private void grantLease7() {
     applier.statusChanged(status.get());
     LeaseGrantRequest.Builder grant = LeaseGrantRequest.newBuilder().setID(7).setTTL(LONG_TTL);
@@ -264,36 +250,6 @@ class ApplierTest {
     CompletableFuture<Lessor.KeepAlive> answer = new CompletableFuture<>();
     var _ = answer.whenComplete((result, _) -> heard.add(String.valueOf(result)));
     lessor.keepAlive(new LeaseId(7), Runnable::run, future(answer));
-  }
-
-  /// The predicted revision includes the delete and the put after it.
-  @Test
-  void largeDelete_underWay_pastIsReadableBeforeIt() {
-    List<String> answers = answersAround(List.of(deleteAll()), this::readThePast);
-
-    assertThat(answers).containsExactly("past of 4, head 2", "done");
-  }
-
-  private void readThePast(List<String> heard) {
-    reads.whenReady(
-        Runnable::run,
-        LinearizableReads.Need.PAST,
-        new LinearizableReads.Callback() {
-          @Override
-          public void ready() {
-            heard.add("ready");
-          }
-
-          @Override
-          public void pastReady(long revision) {
-            heard.add("past of " + revision + ", head " + store.head());
-          }
-
-          @Override
-          public void failed(ReadFailure failure) {
-            heard.add(failure.toString());
-          }
-        });
   }
 
   private static LogCommand.Builder deleteAll() {

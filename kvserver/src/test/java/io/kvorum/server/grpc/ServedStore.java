@@ -328,7 +328,6 @@ final class ServedStore implements AutoCloseable {
   private KvService kvService(Writes writes) {
     KvReads reads =
         new KvReads(
-            access,
             confirmed,
             headers,
             largeReads(),

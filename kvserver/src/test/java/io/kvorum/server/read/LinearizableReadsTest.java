@@ -51,37 +51,39 @@ class LinearizableReadsTest {
     assertThat(read.events).containsExactly("ready");
   }
 
-  /// Entry 11 is a large command, 12 a put, and 13 a compaction.
   @Test
-  void largeCommandIsBeingApplied_readOfAnEarlierRevision_waitsOnlyForACompaction() {
-    foresee(new Foresight(13, 12, 77));
-    Outcome past = read(Need.PAST);
+  void entriesScannedButNotApplied_roundConfirmed_onlyCoveredLeaseRequestsAreReady() {
+    advanceLookaheadTo(12);
+    Outcome covered = read(Need.LEASES);
     reads.readIndexReady(1_000, 12);
-    Outcome newest = read(Need.EFFECT);
+    Outcome range = read(Need.EFFECT);
     reads.readIndexReady(1_001, 12);
-    Outcome behind = read(Need.PAST);
+    Outcome beyond = read(Need.LEASES);
     reads.readIndexReady(1_002, 13);
     loop.runAll();
 
-    assertThat(past.events).containsExactly("past of 77");
-    assertThat(newest.events).isEmpty();
-    assertThat(behind.events).isEmpty();
+    assertThat(covered.events).containsExactly("ready");
+    assertThat(range.events).isEmpty();
+    assertThat(beyond.events).isEmpty();
     advanceTo(13);
-    assertThat(newest.events).containsExactly("ready");
-    assertThat(behind.events).containsExactly("ready");
+    assertThat(range.events).containsExactly("ready");
+    assertThat(beyond.events).containsExactly("ready");
   }
 
   @Test
-  void readOfAnEarlierRevision_largeCommandBegins_isReady() {
-    Outcome past = read(Need.PAST);
+  void waitingReads_lookaheadAdvances_onlyCoveredLeaseRequestsAreReady() {
+    Outcome range = read(Need.EFFECT);
     reads.readIndexReady(1_000, 11);
-    Outcome leases = read(Need.LEASES);
+    Outcome covered = read(Need.LEASES);
     reads.readIndexReady(1_001, 12);
+    Outcome beyond = read(Need.LEASES);
+    reads.readIndexReady(1_002, 13);
 
-    foresee(new Foresight(12, 11, 77));
+    advanceLookaheadTo(12);
 
-    assertThat(past.events).containsExactly("past of 77");
-    assertThat(leases.events).containsExactly("ready");
+    assertThat(range.events).isEmpty();
+    assertThat(covered.events).containsExactly("ready");
+    assertThat(beyond.events).isEmpty();
   }
 
   @Test
@@ -248,9 +250,9 @@ class LinearizableReadsTest {
     return outcome;
   }
 
-  private void foresee(Foresight foresight) {
+  private void advanceLookaheadTo(long index) {
     LoopTasks tasks = new LoopTasks();
-    applied.foresee(foresight, tasks);
+    applied.advanceLookaheadTo(index, tasks);
     tasks.dispatch();
     loop.runAll();
   }
@@ -268,11 +270,6 @@ class LinearizableReadsTest {
     @Override
     public void ready() {
       events.add("ready");
-    }
-
-    @Override
-    public void pastReady(long revision) {
-      events.add("past of " + revision);
     }
 
     @Override

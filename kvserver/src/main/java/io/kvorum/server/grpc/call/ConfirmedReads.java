@@ -8,7 +8,6 @@ import io.kvorum.server.read.LinearizableReads.Need;
 import io.kvorum.server.read.ReadFailure;
 import io.kvorum.server.transport.EventLoops;
 import java.util.function.Consumer;
-import java.util.function.LongConsumer;
 
 /// Waits until a read is linearizable, then runs it on the event loop and in the context of its
 /// call.
@@ -36,24 +35,6 @@ public final class ConfirmedReads {
   }
 
   public void whenConfirmed(Runnable read, Consumer<Status> failure) {
-    whenConfirmed(Need.EFFECT, ignored -> read.run(), failure);
-  }
-
-  /// Runs a read at an earlier revision. Such a read need not wait until all committed entries are
-  /// applied, only until it is certain that they leave earlier revisions readable. `read` receives
-  /// the lowest revision that the header of the answer may have.
-  public void whenPastConfirmed(Reply<?> reply, LongConsumer read) {
-    whenConfirmed(
-        Need.PAST,
-        revision -> {
-          if (!reply.isCancelled()) {
-            read.accept(revision);
-          }
-        },
-        reply::fail);
-  }
-
-  private void whenConfirmed(Need need, LongConsumer read, Consumer<Status> failure) {
     if (standing.isLearner()) {
       failure.accept(GrpcErrors.NOT_FOR_LEARNERS);
       return;
@@ -63,17 +44,12 @@ public final class ConfirmedReads {
     account.retain(); // the request stays in memory even if the call is cancelled
     gate.whenReady(
         loops.current(),
-        need,
+        Need.EFFECT,
         new LinearizableReads.Callback() {
           @Override
           public void ready() {
-            pastReady(0);
-          }
-
-          @Override
-          public void pastReady(long revision) {
             account.release();
-            call.run(() -> read.accept(revision));
+            call.run(read);
           }
 
           @Override

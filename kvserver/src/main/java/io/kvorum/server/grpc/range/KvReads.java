@@ -9,7 +9,6 @@ import io.kvorum.proto.etcd.TxnRequest;
 import io.kvorum.proto.etcd.TxnResponse;
 import io.kvorum.server.command.ApplyResult.LateRead;
 import io.kvorum.server.command.LateFilling;
-import io.kvorum.server.grpc.call.AccessControl;
 import io.kvorum.server.grpc.call.ConfirmedReads;
 import io.kvorum.server.grpc.call.Reply;
 import io.kvorum.server.grpc.call.ResponseHeaders;
@@ -20,7 +19,6 @@ import java.util.function.IntConsumer;
 /// Serves the reads of [KvService]. Serializable reads use the local state immediately.
 /// Linearizable reads wait for [ConfirmedReads] first.
 public final class KvReads {
-  private final AccessControl access;
   private final ConfirmedReads confirmed;
   private final RangeReads ranges;
   private final TxnReads transactions;
@@ -28,16 +26,13 @@ public final class KvReads {
   private final RangeStreams streams;
   private final IntConsumer meter;
 
-  /// @param access judges the reads
   /// @param meter receives the number of ranges that each read looks up; called by any thread
   public KvReads(
-      AccessControl access,
       ConfirmedReads confirmed,
       ResponseHeaders headers,
       LargeReads large,
       RangeStreams streams,
       IntConsumer meter) {
-    this.access = access;
     this.confirmed = confirmed;
     this.ranges = new RangeReads(large, headers);
     this.transactions = new TxnReads(large, headers, meter);
@@ -48,17 +43,15 @@ public final class KvReads {
 
   public void range(RangeRequest request, Reply<Answer<RangeResponse>> reply) {
     if (request.getSerializable()) {
-      rangeNow(request, 0, reply);
-    } else if (request.getRevision() > 0 && request.getRevision() <= access.head()) {
-      confirmed.whenPastConfirmed(reply, newest -> rangeNow(request, newest, reply));
+      rangeNow(request, reply);
     } else {
-      confirmed.whenConfirmed(reply, () -> rangeNow(request, 0, reply));
+      confirmed.whenConfirmed(reply, () -> rangeNow(request, reply));
     }
   }
 
-  private void rangeNow(RangeRequest request, long newest, Reply<Answer<RangeResponse>> reply) {
+  private void rangeNow(RangeRequest request, Reply<Answer<RangeResponse>> reply) {
     meter.accept(1);
-    ranges.answer(request, newest, reply);
+    ranges.answer(request, reply);
   }
 
   public void txn(TxnRequest request, Reply<Answer<TxnResponse>> reply) {

@@ -39,14 +39,11 @@ final class RangeReads {
     this.headers = headers;
   }
 
-  /// Answers a validated request from the newest state. Called on the event loop.
-  ///
-  /// @param newest the lowest revision that the header may have. The newest state can be older than
-  ///   this while a large command is being applied
-  void answer(RangeRequest request, long newest, Reply<Answer<RangeResponse>> reply) {
+  /// Serves a validated request from the latest state. Called on the event loop.
+  void answer(RangeRequest request, Reply<Answer<RangeResponse>> reply) {
     RangeQuery query = ApiRanges.query(request);
     try {
-      Optional<RangeResponse> quick = quick(query, request, newest);
+      Optional<RangeResponse> quick = quick(query, request);
       if (quick.isPresent()) {
         reply.send(new Answer.Whole<>(quick.get()));
         return;
@@ -58,11 +55,11 @@ final class RangeReads {
       reply.fail(refused.getStatus());
       return;
     }
-    reads.answer(request, reply, read -> sized(read, request, newest));
+    reads.answer(request, reply, read -> sized(read, request));
   }
 
   /// Returns the response if the read is short, and the client has room for it.
-  private Optional<RangeResponse> quick(RangeQuery query, RangeRequest request, long newest) {
+  private Optional<RangeResponse> quick(RangeQuery query, RangeRequest request) {
     ConnectionAccount connection = CallAccount.current().connection();
     if (connection.pendingTasks() >= MAX_PENDING_TASKS) {
       return Optional.empty();
@@ -70,7 +67,7 @@ final class RangeReads {
     try (ReadTxn pinned = reads.pin(request)) {
       pinned.limitTo(AccessControl.INLINE);
       RangeResponse response =
-          response(header(pinned, newest), pinned.range(query, request.getRevision()));
+          response(headers.at(pinned.head()), pinned.range(query, request.getRevision()));
       int bytes = response.getSerializedSize();
       return bytes <= AccessControl.INLINE.bytes() && connection.admits(bytes)
           ? Optional.of(response)
@@ -80,16 +77,12 @@ final class RangeReads {
     }
   }
 
-  private Sized<Answer<RangeResponse>> sized(PinnedRead read, RangeRequest request, long newest) {
+  private Sized<Answer<RangeResponse>> sized(PinnedRead read, RangeRequest request) {
     SizedRange range = read.size(read.state().at(request.getRevision()), ApiRanges.query(request));
-    ResponseHeader header = header(read.state(), newest);
+    ResponseHeader header = headers.at(read.state().head());
     return new Sized<>(
         range.size(),
         () -> new Answer.Large<>(new LargeAnswer(parts(header, range.answer().get()))));
-  }
-
-  private ResponseHeader header(ReadTxn state, long newest) {
-    return headers.at(Math.max(state.head(), newest));
   }
 
   static RangeResponse response(ResponseHeader header, RangeResult result) {
