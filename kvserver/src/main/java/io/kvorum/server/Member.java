@@ -7,6 +7,7 @@ import io.kvorum.server.config.MemberConfig;
 import io.kvorum.server.config.MemberConfig.Discovery;
 import io.kvorum.server.data.DataFailure;
 import io.kvorum.server.data.MemberFiles;
+import io.kvorum.server.discovery.Bootstrapper;
 import io.kvorum.server.discovery.Promotion;
 import io.kvorum.server.logging.StartupWait;
 import io.kvorum.server.observe.ServerMetrics;
@@ -118,7 +119,7 @@ public final class Member implements AutoCloseable {
   private MemberFiles openFiles() throws StartFailure {
     StartupWait wait = StartupWait.begin("the data directory to be opened or bootstrapped");
     try (wait) {
-      return MemberFiles.open(config, logOptions());
+      return Bootstrapper.open(config, logOptions());
     } catch (DataFailure e) {
       throw new StartFailure(e);
     }
@@ -155,7 +156,9 @@ public final class Member implements AutoCloseable {
       cluster.close();
       replica.refuseRequests();
     } else {
-      cluster.moves().handOver(config.consensus());
+      cluster
+          .moves()
+          .handOver(config.consensus().electionTimeout(), config.consensus().heartbeatInterval());
     }
   }
 

@@ -165,7 +165,7 @@ final class Replica {
     MemberConfig.Consensus consensus = config.consensus();
     ApplyLimits limits = ApplyLimits.of(consensus.electionTimeout(), consensus.requestTimeout());
     return config.requests().logins().tokens() instanceof TokenKind.Simple(var life)
-        ? limits.withTokenLife(life)
+        ? limits.withTokenTtl(life)
         : limits;
   }
 

@@ -32,6 +32,7 @@ import io.kvorum.server.config.CommandLine;
 import io.kvorum.server.config.MemberConfig;
 import io.kvorum.server.config.ServerFlags;
 import io.kvorum.server.data.MemberFiles;
+import io.kvorum.server.discovery.Bootstrapper;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -90,7 +91,7 @@ class ForcedMemberTest {
   }
 
   private void open(MemberConfig config, Look look) throws Exception {
-    MemberFiles files = MemberFiles.open(config, LogOptions.defaults(System::nanoTime));
+    MemberFiles files = Bootstrapper.open(config, LogOptions.defaults(System::nanoTime));
     try {
       look.at(files);
     } finally {

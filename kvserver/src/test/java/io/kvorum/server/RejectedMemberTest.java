@@ -8,6 +8,7 @@ import io.kvorum.server.backup.TestBackup;
 import io.kvorum.server.config.InitialCluster;
 import io.kvorum.server.config.MemberConfig.TlsConfig;
 import io.kvorum.server.data.BackupRestore;
+import io.kvorum.server.data.Foundation;
 import io.kvorum.server.tls.TestAuthority;
 import java.io.IOException;
 import java.net.URI;
@@ -93,7 +94,11 @@ class RejectedMemberTest {
         new InitialCluster(new TreeMap<>(), InitialCluster.State.NEW, "etcd-cluster")
             .withMembers(members)
             .orElseThrow();
-    var target = new BackupRestore.Target(member.name(), initial, member.data(), Optional.empty());
+    var target =
+        new BackupRestore.Target(
+            Foundation.ofFounder(member.name(), initial.members(), initial.token()),
+            member.data(),
+            Optional.empty());
     var _ =
         new BackupRestore(file, DigestRule.DEMANDED, 0, target)
             .run(LogOptions.defaults(System::nanoTime), _ -> {});

@@ -18,6 +18,7 @@ import io.kvorum.server.config.ListenUrl;
 import io.kvorum.server.config.Words;
 import io.kvorum.server.data.BackupRestore;
 import io.kvorum.server.data.DataFailure;
+import io.kvorum.server.data.Foundation;
 import io.kvorum.server.data.OfflineBackup;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -244,6 +245,7 @@ public final class SnapshotCommand {
     Path data = Path.of(directory.isEmpty() ? name + ".etcd" : directory);
     Optional<Path> log =
         Optional.of(given.text("wal-dir")).filter(text -> !text.isEmpty()).map(Path::of);
-    return new BackupRestore.Target(name, cluster, data, log);
+    return new BackupRestore.Target(
+        Foundation.ofFounder(name, cluster.members(), cluster.token()), data, log);
   }
 }

@@ -1,6 +1,5 @@
 package io.kvorum.server.apply;
 
-import com.google.protobuf.ByteString;
 import io.kvorum.proto.command.LogCommand;
 import io.kvorum.proto.etcd.AlarmMember;
 import io.kvorum.proto.etcd.AlarmRequest;
@@ -15,7 +14,6 @@ import io.kvorum.server.command.CommandTraits.RefusedUnder;
 import io.kvorum.server.command.Rejection;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Function;
 
 /// Raises, clears and lists alarms (spec/api.md §3.6), and decides which commands a raised alarm
 /// forbids.
@@ -24,11 +22,8 @@ import java.util.function.Function;
 final class AlarmCommands {
   private Alarms alarms;
 
-  /// Starts with the alarms that the store holds.
-  ///
-  /// @param facts returns a replicated fact of the store by its name
-  AlarmCommands(Function<String, Optional<ByteString>> facts) {
-    this.alarms = facts.apply(StoredFact.ALARMS.key()).map(Alarms::decode).orElse(Alarms.NONE);
+  AlarmCommands(Alarms initial) {
+    this.alarms = initial;
   }
 
   Alarms alarms() {

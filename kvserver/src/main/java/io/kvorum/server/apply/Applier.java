@@ -60,10 +60,10 @@ public final class Applier implements AutoCloseable {
     this.nanoClock = nanoClock;
     this.startNanos = nanoClock.getAsLong();
     this.backlog = proposals.backlog();
-    this.inbox = new ApplyInbox(limits.leaseRequests(), backlog);
-    this.tokens = new SimpleTokens(limits.tokenLife(), nanoClock);
+    this.inbox = new ApplyInbox(limits.lessor().maxRequests(), backlog);
+    this.tokens = new SimpleTokens(limits.tokenTtl(), nanoClock);
     this.batches = new AppliedBatches(store, proposals, listener, meter, tokens);
-    this.leases = new LeaseKeeper(batches.leases(), proposals, inbox, limits);
+    this.leases = new LeaseKeeper(batches.leases(), proposals, inbox, limits.lessor());
     this.ahead = new CommittedAhead(batches.leases().all());
     store.onPurgeWaiting(() -> inbox.execute(batches::commitEmpty));
   }
@@ -135,7 +135,7 @@ public final class Applier implements AutoCloseable {
 
   private void run() {
     try {
-      nextTickNanos = leaseClock() + limits.leaseTick().toNanos();
+      nextTickNanos = leaseClock() + limits.lessor().tickInterval().toNanos();
       boolean closed = false;
       while (!closed) {
         Work work = inbox.take(Math.max(0, nextTickNanos - leaseClock()));
@@ -221,7 +221,7 @@ public final class Applier implements AutoCloseable {
     }
     if (nowNanos >= nextTickNanos) {
       leases.tick(nowNanos);
-      nextTickNanos = nowNanos + limits.leaseTick().toNanos();
+      nextTickNanos = nowNanos + limits.lessor().tickInterval().toNanos();
     }
     leases.finishRound();
   }

@@ -17,7 +17,7 @@ import java.util.concurrent.locks.ReentrantLock;
 /// The queue is bounded. Raft limits the size of entries that are not applied yet, and
 /// `maxRequests` limits the requests of clients. The member itself adds a task only for work that
 /// it has started. The lock is held only while the lists change.
-final class ApplyInbox implements Executor {
+final class ApplyInbox implements LeaseTaskQueue, Executor {
   private final int maxRequests;
   private final ApplyBacklog backlog;
   private final ReentrantLock lock = new ReentrantLock();
@@ -44,19 +44,6 @@ final class ApplyInbox implements Executor {
   ApplyInbox(int maxRequests, ApplyBacklog backlog) {
     this.maxRequests = maxRequests;
     this.backlog = backlog;
-  }
-
-  /// A task for the thread `apply`. It may run while a batch is open.
-  @FunctionalInterface
-  interface Task {
-    void run(long nowNanos);
-  }
-
-  /// Whether a request was accepted.
-  enum Offer {
-    ACCEPTED,
-    FULL,
-    CLOSED
   }
 
   /// Everything that was queued.
@@ -101,8 +88,8 @@ final class ApplyInbox implements Executor {
     }
   }
 
-  /// Adds a client's request.
-  Offer offer(Task request) {
+  @Override
+  public Offer offer(Task request) {
     lock.lock();
     try {
       if (closed) {

@@ -1,13 +1,17 @@
 package io.kvorum.server.apply;
 
 import com.google.protobuf.ByteString;
+import io.kvorum.invariant.InvariantViolation;
 import io.kvorum.mvcc.ApplyBatch;
 import io.kvorum.proto.storage.ClusterVersion;
 import io.kvorum.proto.storage.Member;
 import io.kvorum.proto.storage.Membership;
 import io.kvorum.raft.membership.Configuration;
 import io.kvorum.raft.membership.MemberId;
+import io.kvorum.server.command.FeatureLevel;
+import io.kvorum.server.command.ProgramOutdated;
 import java.nio.ByteBuffer;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -18,15 +22,41 @@ import java.util.function.Function;
 /// @param membership the members, sorted by id
 /// @param version the version that all members have reached; empty until one is set
 public record ClusterState(Alarms alarms, Membership membership, Optional<ClusterVersion> version) {
-  /// Reads the state from a store.
+  /// The storage format version of the membership and cluster version records.
+  static final int FORMAT = 1;
+
+  private static final Comparator<Member> BY_ID =
+      (a, b) -> Long.compareUnsigned(a.getId(), b.getId());
+
+  /// Loads the state from a store.
   ///
-  /// @param facts returns a replicated fact of the store by its name
-  /// @throws io.kvorum.invariant.InvariantViolation if a fact is damaged
-  /// @throws io.kvorum.server.command.ProgramOutdated if a newer program has written a fact
-  public static ClusterState stored(Function<String, Optional<ByteString>> facts) {
-    MembershipCommands members = new MembershipCommands(facts);
-    return new ClusterState(
-        new AlarmCommands(facts).alarms(), members.membership(), members.version());
+  /// @param meta looks up a metadata record of the store by key
+  /// @throws InvariantViolation if a record is missing or corrupt
+  /// @throws ProgramOutdated if a record was written by a newer release
+  public static ClusterState stored(Function<String, Optional<ByteString>> meta) {
+    Membership membership =
+        meta.apply(StoredFact.MEMBERSHIP.key())
+            .map(bytes -> StoredFact.MEMBERSHIP.parse(bytes, Membership.parser()))
+            .orElseThrow(() -> new InvariantViolation("the store was never bootstrapped"));
+    StoredFact.MEMBERSHIP.checkFormat(membership.getVersion(), FORMAT);
+    Optional<ClusterVersion> version =
+        meta.apply(StoredFact.CLUSTER_VERSION.key())
+            .map(bytes -> StoredFact.CLUSTER_VERSION.parse(bytes, ClusterVersion.parser()));
+    version.ifPresent(
+        stored -> {
+          StoredFact.CLUSTER_VERSION.checkFormat(stored.getVersion(), FORMAT);
+          FeatureLevel.check(stored.getFeatureLevel());
+        });
+    Alarms alarms = meta.apply(StoredFact.ALARMS.key()).map(Alarms::decode).orElse(Alarms.NONE);
+    return new ClusterState(alarms, membership, version);
+  }
+
+  /// Returns a copy of `membership` with the given members, sorted by ID.
+  static Membership withMembers(Membership membership, List<Member> members) {
+    return membership.toBuilder()
+        .clearMembers()
+        .addAllMembers(members.stream().sorted(BY_ID).toList())
+        .build();
   }
 
   /// Returns the Raft configuration that follows from the membership. At index 0 it is empty: a
@@ -61,7 +91,8 @@ public record ClusterState(Alarms alarms, Membership membership, Optional<Cluste
   /// Writes the state of a new cluster, which consists of its members. It must be the same on all
   /// members.
   public static void found(ApplyBatch batch, List<Member> members) {
-    batch.putMeta(StoredFact.MEMBERSHIP.key(), MembershipCommands.founded(members).toByteString());
+    Membership empty = Membership.newBuilder().setVersion(FORMAT).build();
+    batch.putMeta(StoredFact.MEMBERSHIP.key(), withMembers(empty, members).toByteString());
   }
 
   /// Records the backup that a new cluster is restored from. Snapshots carry it to other members.

@@ -1,5 +1,6 @@
 package io.kvorum.server.apply;
 
+import io.kvorum.lease.KeepAliveResult;
 import io.kvorum.lease.Lease;
 import io.kvorum.lease.LeaseDeadlines;
 import io.kvorum.lease.LeaseId;
@@ -10,7 +11,6 @@ import io.kvorum.proto.command.ExpiredLease;
 import io.kvorum.proto.command.LeaseCheckpoints;
 import io.kvorum.proto.command.LeaseExpiry;
 import io.kvorum.proto.command.LogCommand;
-import io.kvorum.server.apply.Lessor.KeepAlive;
 import io.kvorum.server.command.ApplyResult;
 import io.kvorum.server.command.Requester;
 import io.kvorum.server.propose.ProposalFailure;
@@ -34,7 +34,7 @@ final class LeaderLeases {
   private final LeaseDeadlines deadlines;
   private final Proposals proposals;
   private final Executor apply;
-  private final ApplyLimits limits;
+  private final LessorLimits limits;
   private final Map<LeaseId, List<Waiting>> untilRevoked = new TreeMap<>();
   private final Map<LeaseId, List<Waiting>> untilCleared = new TreeMap<>();
   private final List<RemainingTtl> clears = new ArrayList<>(); // not proposed yet
@@ -45,7 +45,7 @@ final class LeaderLeases {
       LeaseDeadlines deadlines,
       Proposals proposals,
       Executor apply,
-      ApplyLimits limits) {
+      LessorLimits limits) {
     this.term = term;
     this.deadlines = deadlines;
     this.proposals = proposals;
@@ -54,7 +54,7 @@ final class LeaderLeases {
   }
 
   /// A keep-alive whose answer depends on an entry that is not applied yet.
-  private record Waiting(Lessor.Callback<KeepAlive> callback, long sinceNanos) {}
+  private record Waiting(Lessor.Callback<KeepAliveResult> callback, long sinceNanos) {}
 
   long term() {
     return term;
@@ -66,10 +66,10 @@ final class LeaderLeases {
 
   /// Renews the lease. The answer comes at once, unless the lease has expired or its checkpoint
   /// must be cleared first.
-  void keepAlive(LeaseId id, Lessor.Callback<KeepAlive> callback, long nowNanos) {
+  void keepAlive(LeaseId id, Lessor.Callback<KeepAliveResult> callback, long nowNanos) {
     switch (deadlines.renew(id, nowNanos)) {
       case Renewal.Renewed(var lease) ->
-          callback.answered(new KeepAlive.Renewed(lease.ttlSeconds()));
+          callback.answered(new KeepAliveResult.Renewed(lease.ttlSeconds()));
       case Renewal.ClearFirst(var lease) -> {
         clears.add(new RemainingTtl(lease.id(), lease.generation(), 0));
         add(untilCleared, id, new Waiting(callback, nowNanos));
@@ -77,7 +77,7 @@ final class LeaderLeases {
       case Renewal.ClearPending clearPending ->
           add(untilCleared, id, new Waiting(callback, nowNanos));
       case Renewal.Expired() -> add(untilRevoked, id, new Waiting(callback, nowNanos));
-      case Renewal.Unknown() -> callback.answered(new KeepAlive.Gone());
+      case Renewal.Unknown() -> callback.answered(new KeepAliveResult.NotFound());
     }
   }
 
@@ -92,10 +92,10 @@ final class LeaderLeases {
   void revoked(LeaseId id) {
     deadlines.revoked(id);
     for (Waiting waiting : take(untilRevoked, id)) {
-      waiting.callback().answered(new KeepAlive.Gone());
+      waiting.callback().answered(new KeepAliveResult.NotFound());
     }
     for (Waiting waiting : take(untilCleared, id)) {
-      waiting.callback().answered(new KeepAlive.Gone());
+      waiting.callback().answered(new KeepAliveResult.NotFound());
     }
   }
 
@@ -103,7 +103,7 @@ final class LeaderLeases {
   void cleared(Lease lease) {
     deadlines.cleared(lease.id());
     for (Waiting waiting : take(untilCleared, lease.id())) {
-      waiting.callback().answered(new KeepAlive.Renewed(lease.ttlSeconds()));
+      waiting.callback().answered(new KeepAliveResult.Renewed(lease.ttlSeconds()));
     }
   }
 

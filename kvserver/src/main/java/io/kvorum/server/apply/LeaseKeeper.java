@@ -1,14 +1,14 @@
 package io.kvorum.server.apply;
 
 import io.kvorum.invariant.OwnerThread;
+import io.kvorum.lease.KeepAliveResult;
 import io.kvorum.lease.Lease;
 import io.kvorum.lease.LeaseDeadlines;
 import io.kvorum.lease.LeaseId;
 import io.kvorum.lease.ListedLease;
+import io.kvorum.lease.TimeToLiveResult;
 import io.kvorum.raft.RoleKind;
 import io.kvorum.raft.node.RaftStatus;
-import io.kvorum.server.apply.Lessor.KeepAlive;
-import io.kvorum.server.apply.Lessor.TimeToLive;
 import io.kvorum.server.propose.LoopTasks;
 import io.kvorum.server.propose.Proposals;
 import java.util.ArrayDeque;
@@ -34,7 +34,7 @@ final class LeaseKeeper {
 
   private final Proposals proposals;
   private final Executor apply;
-  private final ApplyLimits limits;
+  private final LessorLimits limits;
   private final Queue<LeaderRequest> waitingForLeader = new ArrayDeque<>();
   private final Queue<Postponed> waitingForEntries = new ArrayDeque<>(); // by index
   private final LoopTasks answers = new LoopTasks();
@@ -44,7 +44,7 @@ final class LeaseKeeper {
   private Optional<CommittedAhead> ahead = Optional.empty();
 
   /// @param apply runs a task on the thread `apply`
-  LeaseKeeper(LeaseCommands leases, Proposals proposals, Executor apply, ApplyLimits limits) {
+  LeaseKeeper(LeaseCommands leases, Proposals proposals, Executor apply, LessorLimits limits) {
 
     this.leases = leases;
     this.proposals = proposals;
@@ -58,10 +58,10 @@ final class LeaseKeeper {
 
     long arrivedNanos();
 
-    record Renew(LeaseId lease, Lessor.Callback<KeepAlive> callback, long arrivedNanos)
+    record Renew(LeaseId lease, Lessor.Callback<KeepAliveResult> callback, long arrivedNanos)
         implements LeaderRequest {}
 
-    record TellTime(LeaseId lease, Lessor.Callback<TimeToLive> callback, long arrivedNanos)
+    record TellTime(LeaseId lease, Lessor.Callback<TimeToLiveResult> callback, long arrivedNanos)
         implements LeaderRequest {}
   }
 
@@ -69,13 +69,14 @@ final class LeaseKeeper {
   private record Postponed(LeaderRequest request, long index) {}
 
   /// Renews a lease.
-  void keepAlive(LeaseId lease, Executor loop, Lessor.Callback<KeepAlive> callback, long nowNanos) {
+  void keepAlive(
+      LeaseId lease, Executor loop, Lessor.Callback<KeepAliveResult> callback, long nowNanos) {
     serve(new LeaderRequest.Renew(lease, collecting(loop, callback), nowNanos), nowNanos);
   }
 
   /// Tells how long a lease still lives.
   void timeToLive(
-      LeaseId lease, Executor loop, Lessor.Callback<TimeToLive> callback, long nowNanos) {
+      LeaseId lease, Executor loop, Lessor.Callback<TimeToLiveResult> callback, long nowNanos) {
     serve(new LeaderRequest.TellTime(lease, collecting(loop, callback), nowNanos), nowNanos);
   }
 
@@ -123,7 +124,7 @@ final class LeaseKeeper {
     if (leases.leader().isPresent() || !leads(appliedTerm)) {
       return;
     }
-    LeaseDeadlines deadlines = LeaseDeadlines.promoted(leases.all(), limits.leases(), nowNanos);
+    LeaseDeadlines deadlines = LeaseDeadlines.promoted(leases.all(), limits.deadlines(), nowNanos);
     leases.begin(new LeaderLeases(appliedTerm, deadlines, proposals, apply, limits));
     while (!waitingForLeader.isEmpty()) {
       serve(waitingForLeader.remove(), nowNanos);
@@ -183,7 +184,7 @@ final class LeaseKeeper {
   }
 
   private boolean hasRoom(Queue<?> queue, LeaderRequest next) {
-    boolean isFull = queue.size() >= limits.leaseRequests();
+    boolean isFull = queue.size() >= limits.maxRequests();
     if (isFull) {
       next.callback().failed(LeaseFailure.TOO_MANY_REQUESTS);
     }
@@ -199,8 +200,8 @@ final class LeaseKeeper {
         Optional<Lease> lease = leases.all().find(id);
         callback.answered(
             remaining.isPresent() && lease.isPresent()
-                ? new TimeToLive.Alive(remaining.getAsLong(), lease.get().ttlSeconds())
-                : new TimeToLive.Absent());
+                ? new TimeToLiveResult.Alive(remaining.getAsLong(), lease.get().ttlSeconds())
+                : new TimeToLiveResult.NotFound());
       }
     }
   }

@@ -1,7 +1,9 @@
 package io.kvorum.server.apply;
 
+import io.kvorum.lease.KeepAliveResult;
 import io.kvorum.lease.LeaseId;
 import io.kvorum.lease.ListedLease;
+import io.kvorum.lease.TimeToLiveResult;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
@@ -14,10 +16,10 @@ import java.util.function.Consumer;
 public interface Lessor {
   /// Renews the lease for its full TTL. If the lease has expired but is not revoked yet, the answer
   /// is sent after the revoke.
-  void keepAlive(LeaseId lease, Executor loop, Callback<KeepAlive> callback);
+  void keepAlive(LeaseId lease, Executor loop, Callback<KeepAliveResult> callback);
 
   /// Tells how long the lease still lives.
-  void timeToLive(LeaseId lease, Executor loop, Callback<TimeToLive> callback);
+  void timeToLive(LeaseId lease, Executor loop, Callback<TimeToLiveResult> callback);
 
   /// Lists the leases that this member knows, in no particular order.
   void leases(Executor loop, Callback<List<ListedLease>> callback);
@@ -44,26 +46,5 @@ public interface Lessor {
         }
       };
     }
-  }
-
-  /// The answer to a keep-alive.
-  sealed interface KeepAlive {
-    /// The lease was renewed and now lives for `ttlSeconds`, its full TTL.
-    record Renewed(long ttlSeconds) implements KeepAlive {}
-
-    /// The lease does not exist, or no longer exists. Clients are told a TTL of 0.
-    record Gone() implements KeepAlive {}
-  }
-
-  /// The answer to the question how long a lease still lives.
-  sealed interface TimeToLive {
-    /// The lease exists.
-    ///
-    /// @param remainingSeconds whole seconds, truncated
-    /// @param grantedSeconds the TTL that the lease was granted
-    record Alive(long remainingSeconds, long grantedSeconds) implements TimeToLive {}
-
-    /// There is no such lease. Clients are told a TTL of -1.
-    record Absent() implements TimeToLive {}
   }
 }

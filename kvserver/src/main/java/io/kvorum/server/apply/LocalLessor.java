@@ -1,7 +1,9 @@
 package io.kvorum.server.apply;
 
+import io.kvorum.lease.KeepAliveResult;
 import io.kvorum.lease.LeaseId;
 import io.kvorum.lease.ListedLease;
+import io.kvorum.lease.TimeToLiveResult;
 import io.kvorum.raft.node.RaftStatus;
 import io.kvorum.server.read.LeadershipProof;
 import io.kvorum.server.read.LinearizableReads;
@@ -32,14 +34,14 @@ import java.util.function.Supplier;
 /// Safe for any thread.
 public final class LocalLessor implements Lessor {
   private final LeaseKeeper leases;
-  private final ApplyInbox inbox;
+  private final LeaseTaskQueue inbox;
 
   private final LeadershipProof proof;
 
   /// @param status returns the status that the member's Raft node has published last
   LocalLessor(
       LeaseKeeper leases,
-      ApplyInbox inbox,
+      LeaseTaskQueue inbox,
       Supplier<RaftStatus> status,
       LinearizableReads.Gate reads) {
     this.leases = leases;
@@ -49,13 +51,13 @@ public final class LocalLessor implements Lessor {
   }
 
   @Override
-  public void keepAlive(LeaseId lease, Executor loop, Callback<KeepAlive> callback) {
+  public void keepAlive(LeaseId lease, Executor loop, Callback<KeepAliveResult> callback) {
     asLeader(loop, callback, term -> new KeepAliveRequest(lease, term, loop, callback).start());
   }
 
   @Override
-  public void timeToLive(LeaseId lease, Executor loop, Callback<TimeToLive> callback) {
-    ApplyInbox.Task look = nowNanos -> leases.timeToLive(lease, loop, callback, nowNanos);
+  public void timeToLive(LeaseId lease, Executor loop, Callback<TimeToLiveResult> callback) {
+    LeaseTaskQueue.Task look = nowNanos -> leases.timeToLive(lease, loop, callback, nowNanos);
     asLeader(
         loop,
         callback,
@@ -75,7 +77,7 @@ public final class LocalLessor implements Lessor {
   }
 
   /// Queues a task of a request for the thread `apply`.
-  private void ask(Executor loop, Callback<?> callback, ApplyInbox.Task task) {
+  private void ask(Executor loop, Callback<?> callback, LeaseTaskQueue.Task task) {
     switch (inbox.offer(task)) {
       case ACCEPTED -> {}
       case FULL -> loop.execute(() -> callback.failed(LeaseFailure.TOO_MANY_REQUESTS));
@@ -114,9 +116,9 @@ public final class LocalLessor implements Lessor {
     private final LeaseId lease;
     private final long term;
     private final Executor loop;
-    private final Callback<KeepAlive> callback;
+    private final Callback<KeepAliveResult> callback;
 
-    KeepAliveRequest(LeaseId lease, long term, Executor loop, Callback<KeepAlive> callback) {
+    KeepAliveRequest(LeaseId lease, long term, Executor loop, Callback<KeepAliveResult> callback) {
       this.lease = lease;
       this.term = term;
       this.loop = loop;
@@ -129,11 +131,11 @@ public final class LocalLessor implements Lessor {
 
     /// The second renewal checks whether the lease still exists. It needs a proof of its own only
     /// if the first renewal did not find the lease, because then the second one is the answer.
-    private void decide(KeepAlive first, KeepAlive second) {
+    private void decide(KeepAliveResult first, KeepAliveResult second) {
       switch (second) {
-        case KeepAlive.Gone gone -> callback.answered(gone);
-        case KeepAlive.Renewed renewed -> {
-          if (first instanceof KeepAlive.Renewed) {
+        case KeepAliveResult.NotFound gone -> callback.answered(gone);
+        case KeepAliveResult.Renewed renewed -> {
+          if (first instanceof KeepAliveResult.Renewed) {
             callback.answered(first);
           } else {
             prove(() -> callback.answered(renewed));
@@ -142,7 +144,7 @@ public final class LocalLessor implements Lessor {
       }
     }
 
-    private void renew(Consumer<KeepAlive> next) {
+    private void renew(Consumer<KeepAliveResult> next) {
       ask(
           loop,
           callback,

@@ -1,7 +1,5 @@
 package io.kvorum.server.apply;
 
-import com.google.protobuf.ByteString;
-import io.kvorum.invariant.InvariantViolation;
 import io.kvorum.proto.command.ClusterVersion;
 import io.kvorum.proto.command.MemberAddresses;
 import io.kvorum.proto.command.MemberAttributes;
@@ -16,45 +14,19 @@ import io.kvorum.server.command.ProgramOutdated;
 import io.kvorum.server.command.Rejection;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Function;
 
 /// Executes the commands that change the members, their attributes and the cluster version.
 ///
 /// Owned by the thread `apply`.
 final class MembershipCommands {
-  private static final int FORMAT = 1;
-  private static final Comparator<Member> BY_ID =
-      (a, b) -> Long.compareUnsigned(a.getId(), b.getId());
-
   private Membership membership;
   private Optional<io.kvorum.proto.storage.ClusterVersion> version;
 
-  /// Starts with the members and the version that the store holds. A store without members is
-  /// refused.
-  ///
-  /// @param facts returns a replicated fact of the store by its name
-  MembershipCommands(Function<String, Optional<ByteString>> facts) {
-    this.membership =
-        facts
-            .apply(StoredFact.MEMBERSHIP.key())
-            .map(bytes -> StoredFact.MEMBERSHIP.parse(bytes, Membership.parser()))
-            .orElseThrow(() -> new InvariantViolation("the store was never founded"));
-    StoredFact.MEMBERSHIP.checkFormat(membership.getVersion(), FORMAT);
-    this.version =
-        facts
-            .apply(StoredFact.CLUSTER_VERSION.key())
-            .map(
-                bytes ->
-                    StoredFact.CLUSTER_VERSION.parse(
-                        bytes, io.kvorum.proto.storage.ClusterVersion.parser()));
-    version.ifPresent(
-        stored -> {
-          StoredFact.CLUSTER_VERSION.checkFormat(stored.getVersion(), FORMAT);
-          FeatureLevel.check(stored.getFeatureLevel());
-        });
+  MembershipCommands(ClusterState initial) {
+    this.membership = initial.membership();
+    this.version = initial.version();
   }
 
   Membership membership() {
@@ -130,7 +102,7 @@ final class MembershipCommands {
     ClusterVersion reached = version.map(before -> higher(before, request)).orElse(request);
     var stored =
         io.kvorum.proto.storage.ClusterVersion.newBuilder()
-            .setVersion(FORMAT)
+            .setVersion(ClusterState.FORMAT)
             .setClusterVersion(reached.getVersion())
             .setFeatureLevel(reached.getFeatureLevel())
             .build();
@@ -214,7 +186,7 @@ final class MembershipCommands {
     List<Member> members = new ArrayList<>(membership.getMembersList());
     members.removeIf(member -> member.getId() == changed.getId());
     members.add(changed);
-    return withMembers(membership, members);
+    return ClusterState.withMembers(membership, members);
   }
 
   private Membership without(long id) {
@@ -223,7 +195,7 @@ final class MembershipCommands {
     removed.sort(Long::compareUnsigned);
     List<Member> members = new ArrayList<>(membership.getMembersList());
     members.removeIf(member -> member.getId() == id);
-    return withMembers(membership, members).toBuilder()
+    return ClusterState.withMembers(membership, members).toBuilder()
         .clearRemoved()
         .addAllRemoved(removed)
         .build();
@@ -248,16 +220,9 @@ final class MembershipCommands {
     membership.getMembersList().forEach(member -> removed.add(member.getId()));
     removed.removeIf(id -> id == only.getId());
     removed.sort(Long::compareUnsigned);
-    return withMembers(membership, List.of(only)).toBuilder()
+    return ClusterState.withMembers(membership, List.of(only)).toBuilder()
         .clearRemoved()
         .addAllRemoved(removed)
-        .build();
-  }
-
-  private static Membership withMembers(Membership before, List<Member> members) {
-    return before.toBuilder()
-        .clearMembers()
-        .addAllMembers(members.stream().sorted(BY_ID).toList())
         .build();
   }
 
@@ -275,10 +240,5 @@ final class MembershipCommands {
   /// The result contains no members. The service reads them from the published [ClusterState].
   private static ApplyResult applied(Execution execution) {
     return new ApplyResult.Applied(MemberChange.getDefaultInstance(), execution.batch().head());
-  }
-
-  /// Returns the membership of a new cluster.
-  static Membership founded(List<Member> members) {
-    return withMembers(Membership.newBuilder().setVersion(FORMAT).build(), members);
   }
 }

@@ -29,11 +29,12 @@ final class StateMachine {
   ///
   /// @param tokens gets the tokens of users who log in
   StateMachine(MvccStore store, SimpleTokens tokens) {
+    ClusterState state = ClusterState.stored(store::meta);
     this.leases = new LeaseCommands(store);
     this.keys = new KvCommands(leases.all());
     this.transactions = new TxnCommand(keys);
-    this.alarms = new AlarmCommands(store::meta);
-    this.members = new MembershipCommands(store::meta);
+    this.alarms = new AlarmCommands(state.alarms());
+    this.members = new MembershipCommands(state);
     this.auth = new AuthCommands(store.auth(AuthState::of), tokens);
   }
 

@@ -1,6 +1,8 @@
 package io.kvorum.server.cluster;
 
+import io.kvorum.lease.KeepAliveResult;
 import io.kvorum.lease.LeaseId;
+import io.kvorum.lease.TimeToLiveResult;
 import io.kvorum.mvcc.HashResult;
 import io.kvorum.proto.peer.Answer;
 import io.kvorum.proto.peer.ChangeAnswer;
@@ -14,8 +16,6 @@ import io.kvorum.proto.peer.TimeToLiveAnswer;
 import io.kvorum.proto.peer.TimeToLiveQuestion;
 import io.kvorum.proto.peer.VersionAnswer;
 import io.kvorum.proto.peer.VersionQuestion;
-import io.kvorum.server.apply.Lessor.KeepAlive;
-import io.kvorum.server.apply.Lessor.TimeToLive;
 import io.kvorum.server.cluster.CallFailure.Refusal;
 import io.kvorum.server.cluster.PeerAnswer.Change.Obstacle;
 import java.util.Optional;
@@ -57,17 +57,18 @@ final class CallCodec {
   static Answer answer(long token, PeerAnswer answer) {
     Answer.Builder wire = Answer.newBuilder().setToken(token);
     return switch (answer) {
-      case PeerAnswer.KeepAlive(KeepAlive.Renewed(var ttlSeconds)) ->
+      case PeerAnswer.KeepAlive(KeepAliveResult.Renewed(var ttlSeconds)) ->
           wire.setKeepAlive(KeepAliveAnswer.newBuilder().setTtlSeconds(ttlSeconds)).build();
-      case PeerAnswer.KeepAlive(KeepAlive.Gone()) ->
+      case PeerAnswer.KeepAlive(KeepAliveResult.NotFound()) ->
           wire.setKeepAlive(KeepAliveAnswer.getDefaultInstance()).build();
-      case PeerAnswer.TimeToLive(TimeToLive.Alive(var remainingSeconds, var grantedSeconds)) ->
+      case PeerAnswer.TimeToLive(
+              TimeToLiveResult.Alive(var remainingSeconds, var grantedSeconds)) ->
           wire.setTimeToLive(
                   TimeToLiveAnswer.newBuilder()
                       .setRemainingSeconds(remainingSeconds)
                       .setGrantedSeconds(grantedSeconds))
               .build();
-      case PeerAnswer.TimeToLive(TimeToLive.Absent()) ->
+      case PeerAnswer.TimeToLive(TimeToLiveResult.NotFound()) ->
           wire.setTimeToLive(TimeToLiveAnswer.getDefaultInstance()).build();
       case PeerAnswer.Change(var obstacle) ->
           wire.setChange(
@@ -188,8 +189,8 @@ final class CallCodec {
     return Optional.of(
         new PeerAnswer.KeepAlive(
             wire.getTtlSeconds() == 0
-                ? new KeepAlive.Gone()
-                : new KeepAlive.Renewed(wire.getTtlSeconds())));
+                ? new KeepAliveResult.NotFound()
+                : new KeepAliveResult.Renewed(wire.getTtlSeconds())));
   }
 
   private static Optional<PeerAnswer> timeToLive(TimeToLiveAnswer wire) {
@@ -199,7 +200,8 @@ final class CallCodec {
     return Optional.of(
         new PeerAnswer.TimeToLive(
             wire.getGrantedSeconds() == 0
-                ? new TimeToLive.Absent()
-                : new TimeToLive.Alive(wire.getRemainingSeconds(), wire.getGrantedSeconds())));
+                ? new TimeToLiveResult.NotFound()
+                : new TimeToLiveResult.Alive(
+                    wire.getRemainingSeconds(), wire.getGrantedSeconds())));
   }
 }

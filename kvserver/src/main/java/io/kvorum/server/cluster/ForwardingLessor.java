@@ -1,7 +1,9 @@
 package io.kvorum.server.cluster;
 
+import io.kvorum.lease.KeepAliveResult;
 import io.kvorum.lease.LeaseId;
 import io.kvorum.lease.ListedLease;
+import io.kvorum.lease.TimeToLiveResult;
 import io.kvorum.raft.RoleKind;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.node.RaftStatus;
@@ -78,7 +80,7 @@ public final class ForwardingLessor implements Lessor, AutoCloseable {
   }
 
   @Override
-  public void keepAlive(LeaseId lease, Executor loop, Callback<KeepAlive> callback) {
+  public void keepAlive(LeaseId lease, Executor loop, Callback<KeepAliveResult> callback) {
     start(
         loop,
         callback,
@@ -88,7 +90,7 @@ public final class ForwardingLessor implements Lessor, AutoCloseable {
   }
 
   @Override
-  public void timeToLive(LeaseId lease, Executor loop, Callback<TimeToLive> callback) {
+  public void timeToLive(LeaseId lease, Executor loop, Callback<TimeToLiveResult> callback) {
     start(
         loop,
         callback,

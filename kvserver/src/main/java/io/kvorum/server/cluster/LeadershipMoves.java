@@ -5,7 +5,6 @@ import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.node.Leadership;
 import io.kvorum.raft.node.RaftStatus;
 import io.kvorum.server.apply.ClusterState;
-import io.kvorum.server.config.MemberConfig;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -98,7 +97,7 @@ public final class LeadershipMoves {
   /// Hands over the leadership before the member stops, so that the others need not wait for an
   /// election timeout. Returns when the move has ended, or at once if this member does not lead or
   /// no other voter is eligible.
-  public void handOver(MemberConfig.Consensus timing) {
+  public void handOver(Duration electionTimeout, Duration heartbeatInterval) {
     Optional<MemberId> successor = successor();
     if (successor.isEmpty()) {
       return;
@@ -108,11 +107,11 @@ public final class LeadershipMoves {
         moveTo(successor.get())
             .completeOnTimeout(
                 Outcome.TIMED_OUT,
-                timing.electionTimeout().toMillis(), // Raft itself gives up then (raft-L4)
+                electionTimeout.toMillis(), // Raft itself gives up then (raft-L4)
                 TimeUnit.MILLISECONDS)
             .join();
     log.atInfo().addKeyValue("outcome", outcome).log("leadership transfer finished");
-    refuseLatecomers(timing.heartbeatInterval());
+    refuseLatecomers(heartbeatInterval);
   }
 
   /// Keeps this member running for a few more heartbeats. The other members send it their proposals

@@ -1,18 +1,19 @@
 package io.kvorum.server.cluster;
 
+import io.kvorum.lease.KeepAliveResult;
+import io.kvorum.lease.TimeToLiveResult;
 import io.kvorum.mvcc.HashResult;
-import io.kvorum.server.apply.Lessor;
 
 /// What a member answers to a [PeerQuestion].
 public sealed interface PeerAnswer {
   /// The answer to a keep-alive.
-  record KeepAlive(Lessor.KeepAlive answer) implements PeerAnswer {}
+  record KeepAlive(KeepAliveResult answer) implements PeerAnswer {}
 
   /// The answer to the question how long a lease still lives.
   ///
   /// @param answer leaves out the attached keys. There may be any number of them, and every member
   ///   can read them from its own state
-  record TimeToLive(Lessor.TimeToLive answer) implements PeerAnswer {}
+  record TimeToLive(TimeToLiveResult answer) implements PeerAnswer {}
 
   /// The answer to a question for a hash.
   sealed interface Hash extends PeerAnswer {}

@@ -7,7 +7,6 @@ import io.kvorum.raft.node.RaftStatus;
 import io.kvorum.server.apply.ClusterState;
 import io.kvorum.server.command.MembershipRefusal;
 import io.kvorum.server.config.ListenUrl;
-import io.kvorum.server.config.MemberConfig.ReconfigurationChecks;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;

@@ -1,6 +1,7 @@
 package io.kvorum.server.config;
 
 import io.kvorum.client.Endpoint;
+import io.kvorum.server.cluster.ReconfigurationChecks;
 import io.kvorum.server.config.MemberConfig.TlsConfig;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -132,8 +133,8 @@ final class ConfigRules {
         settings.isOn("pre-vote"),
         settings.smallNumber("max-learners"),
         settings.isOn("strict-reconfig-check")
-            ? MemberConfig.ReconfigurationChecks.STRICT
-            : MemberConfig.ReconfigurationChecks.OFF);
+            ? ReconfigurationChecks.STRICT
+            : ReconfigurationChecks.OFF);
   }
 
   private MemberConfig.Storage storage() throws Refusal {

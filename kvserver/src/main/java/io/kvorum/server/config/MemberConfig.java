@@ -1,5 +1,6 @@
 package io.kvorum.server.config;
 
+import io.kvorum.server.cluster.ReconfigurationChecks;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -256,12 +257,6 @@ public record MemberConfig(
     public Duration requestTimeout() {
       return Duration.ofSeconds(5).plus(electionTimeout).plus(electionTimeout);
     }
-  }
-
-  /// `--strict-reconfig-check`.
-  public enum ReconfigurationChecks {
-    STRICT,
-    OFF
   }
 
   /// How the member stores its data. If `quotaBytes` is empty, there is no quota. If `backups` is

@@ -14,7 +14,6 @@ import io.kvorum.server.apply.ClusterState;
 import io.kvorum.server.backup.BackupFile;
 import io.kvorum.server.backup.DigestRule;
 import io.kvorum.server.backup.RestoredStore;
-import io.kvorum.server.config.InitialCluster;
 import io.kvorum.server.config.MemoryShares;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -40,10 +39,9 @@ public record BackupRestore(Path file, DigestRule digest, long revisionRaise, Ta
 
   /// The member that is created.
   ///
-  /// @param cluster contains a member of this name
+  /// @param bootstrap the IDs and the initial members of the new cluster
   /// @param logDirectory the directory of the Raft log, if it is not inside the data directory
-  public record Target(
-      String name, InitialCluster cluster, Path dataDirectory, Optional<Path> logDirectory) {}
+  public record Target(Foundation bootstrap, Path dataDirectory, Optional<Path> logDirectory) {}
 
   /// Creates the member, durably on return. If this fails or the process is killed, there is no
   /// member.
@@ -54,7 +52,7 @@ public record BackupRestore(Path file, DigestRule digest, long revisionRaise, Ta
   /// @throws io.kvorum.server.backup.DamagedBackup if the file is no complete backup
   /// @throws DataFailure if the directories cannot be used
   public long run(LogOptions logOptions, LongConsumer progress) throws IOException, DataFailure {
-    Foundation foundation = Foundation.ofFounder(target.name(), target.cluster());
+    Foundation foundation = target.bootstrap();
     Optional<Path> innerLog = logInsideMember();
     Optional<Path> outerLog = innerLog.isPresent() ? Optional.empty() : target.logDirectory();
     try (RestoreFolder folder = RestoreFolder.open(target.dataDirectory(), outerLog)) {

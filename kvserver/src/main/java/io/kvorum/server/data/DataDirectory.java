@@ -27,7 +27,7 @@ import org.slf4j.LoggerFactory;
 /// directory is new, or an earlier start has not finished creating its files, it has a
 /// [#foundation()]. The log and the database must then be created from that before [#founded()] is
 /// called.
-final class DataDirectory implements AutoCloseable {
+public final class DataDirectory implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(DataDirectory.class);
 
   /// The directory of everything that a member has.
@@ -66,7 +66,7 @@ final class DataDirectory implements AutoCloseable {
   /// Decides to which member and cluster a new data directory belongs. It is not called for a
   /// complete one, whose identity file has the ids.
   @FunctionalInterface
-  interface Founding {
+  public interface Founding {
     Foundation decide() throws DataFailure;
   }
 
@@ -74,8 +74,8 @@ final class DataDirectory implements AutoCloseable {
   ///
   /// @param walDirectory the directory of the Raft log, if it is not inside the data directory
   /// @throws DataFailure if the directory cannot be used; nothing was changed then
-  static DataDirectory open(Path dataDirectory, Optional<Path> walDirectory, Founding founding)
-      throws DataFailure {
+  public static DataDirectory open(
+      Path dataDirectory, Optional<Path> walDirectory, Founding founding) throws DataFailure {
     Path member = dataDirectory.resolve(MEMBER);
     Path wal = walDirectory.orElse(member.resolve(WAL));
     try {
@@ -275,6 +275,11 @@ final class DataDirectory implements AutoCloseable {
     identity = identity.withState(StoreIdentity.State.MEMBER);
     identity.writeInto(member);
     foundation = Optional.empty();
+  }
+
+  /// The root of the data directory.
+  Path path() {
+    return member.getParent();
   }
 
   /// What the log and the database must be created from; empty once they exist.

@@ -5,15 +5,15 @@ import io.kvorum.server.config.Words;
 /// The data directory cannot be used or created until an operator changes something. The message
 /// says what is wrong and, where it helps, how to change it; the causes say why.
 public final class DataFailure extends Exception {
-  DataFailure(String message) {
+  public DataFailure(String message) {
     super(message);
   }
 
-  DataFailure(Throwable cause) {
+  public DataFailure(Throwable cause) {
     super(Words.of(cause), cause);
   }
 
-  DataFailure(String message, Throwable cause) {
+  public DataFailure(String message, Throwable cause) {
     super(message, cause);
   }
 }

@@ -1,5 +1,7 @@
 package io.kvorum.server.data;
 
+import io.kvorum.mvcc.rocks.StorageFailure;
+import io.kvorum.mvcc.rocks.StoreUnusable;
 import io.kvorum.raft.log.LogOptions;
 import io.kvorum.raft.log.PrivateFiles;
 import io.kvorum.server.backup.BackupCheck;
@@ -28,7 +30,7 @@ import org.slf4j.LoggerFactory;
 ///
 /// Everything stays inside `member`, which may be a mount point, and which is all that recovery
 /// scripts delete before they restore again.
-final class EtcdImport {
+public final class EtcdImport {
   private static final Logger log = LoggerFactory.getLogger(EtcdImport.class);
 
   static final String IN_PROGRESS = "importing";
@@ -43,18 +45,29 @@ final class EtcdImport {
   private final Path source;
   private final Optional<Path> logDirectory;
 
-  /// @param logDirectory the directory of the log, if it is not inside the data directory
-  EtcdImport(Path dataDirectory, Optional<Path> logDirectory) {
+  private EtcdImport(Path dataDirectory, Optional<Path> logDirectory) {
     this.dataDirectory = dataDirectory;
     this.member = dataDirectory.resolve(DataDirectory.MEMBER);
     this.source = member.resolve(IN_PROGRESS);
     this.logDirectory = logDirectory;
   }
 
-  /// Imports the directory if it is etcd's, and does nothing otherwise.
+  /// Converts a data directory that etcdutl has restored. Does nothing for any other directory.
   ///
-  /// @throws DataFailure if it is etcd's and cannot be imported
-  void run(LogOptions logOptions) throws IOException, DataFailure {
+  /// @param logDirectory the directory of the Raft log, if it is outside the data directory
+  /// @throws DataFailure if the directory is etcd's and cannot be converted
+  public static void convertIfPresent(
+      Path dataDirectory, Optional<Path> logDirectory, LogOptions logOptions) throws DataFailure {
+    try {
+      new EtcdImport(dataDirectory, logDirectory).run(logOptions);
+    } catch (IOException e) {
+      throw DataDirectory.unusable(dataDirectory, e);
+    } catch (StoreUnusable | StorageFailure e) {
+      throw new DataFailure(e);
+    }
+  }
+
+  private void run(LogOptions logOptions) throws IOException, DataFailure {
     if (isEtcds()) {
       setAside();
     }

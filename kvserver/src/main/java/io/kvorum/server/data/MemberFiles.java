@@ -17,13 +17,12 @@ import io.kvorum.raft.peer.KnownPeers;
 import io.kvorum.raft.peer.PeerIdentity;
 import io.kvorum.raft.peer.UnusableKnownPeersException;
 import io.kvorum.server.apply.ClusterState;
-import io.kvorum.server.cluster.MemberIds;
 import io.kvorum.server.command.ApiVersion;
 import io.kvorum.server.command.ProgramOutdated;
 import io.kvorum.server.config.HeapLimits;
-import io.kvorum.server.config.MemberConfig;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -45,94 +44,82 @@ public record MemberFiles(
     implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(MemberFiles.class);
 
-  /// Opens the files, and creates them first if the member is new.
+  /// Options for opening the files.
   ///
-  /// @throws DataFailure if they cannot be used, or if a new member may not join its cluster
-  public static MemberFiles open(MemberConfig config, LogOptions logOptions) throws DataFailure {
+  /// @param version the API version of this member. Data of a cluster that has reached a later
+  ///   version is rejected
+  /// @param engineMemoryBytes the native memory budget of the storage engine
+  /// @param forceNewCluster if present, all other members are removed from the cluster, and this
+  ///   member gets these peer URLs
+  public record Options(
+      ApiVersion version,
+      long engineMemoryBytes,
+      LogOptions log,
+      Optional<List<String>> forceNewCluster) {}
+
+  /// Opens the log and the store in `directory`, creating them if the directory is new. Takes
+  /// ownership of `directory`, even on failure.
+  ///
+  /// @throws DataFailure if the files are unusable
+  public static MemberFiles open(DataDirectory directory, Options options) throws DataFailure {
     try {
-      new EtcdImport(config.identity().dataDirectory(), logDirectory(config)).run(logOptions);
-    } catch (IOException e) {
-      throw DataDirectory.unusable(config.identity().dataDirectory(), e);
-    } catch (StoreUnusable | StorageFailure e) {
-      throw new DataFailure(e);
-    }
-    DataDirectory directory =
-        DataDirectory.open(
-            config.identity().dataDirectory(),
-            logDirectory(config),
-            () -> Foundation.of(config, versionOf(config)));
-    try {
-      return openIn(directory, config, logOptions);
+      return openIn(directory, options);
     } catch (Throwable failure) {
       close(directory);
       throw failure;
     }
   }
 
-  private static MemberFiles openIn(
-      DataDirectory directory, MemberConfig config, LogOptions logOptions) throws DataFailure {
+  private static MemberFiles openIn(DataDirectory directory, Options options) throws DataFailure {
     StoreOptions storeOptions =
         StoreOptions.defaults()
             .withRecentRecordsBytes(
                 HeapLimits.ofProcess().cache(StoreOptions.defaults().recentRecordsBytes()))
-            .withNativeBudgetBytes(config.storage().engineMemoryBytes())
+            .withNativeBudgetBytes(options.engineMemoryBytes())
             .withNativeLibraryDirectory(directory.temporary());
-    boolean isForced = config.identity().mode() == MemberConfig.BootstrapMode.FORCE_NEW_CLUSTER;
+    boolean isForced = options.forceNewCluster().isPresent();
     try {
       Optional<Foundation> foundation = directory.foundation();
       if (foundation.isPresent()) {
         if (isForced) {
           log.atWarn().log("--force-new-cluster has no effect on a new data directory");
         }
-        foundation.get().fill(directory, storeOptions, logOptions);
+        foundation.get().fill(directory, storeOptions, options.log());
       } else if (isForced) {
-        force(directory, config, storeOptions, logOptions);
+        force(directory, options, storeOptions);
       }
-      return openFounded(directory, config, storeOptions, logOptions);
+      return openFounded(directory, options, storeOptions);
     } catch (UnusableLogException
         | UnusableKnownPeersException
         | StoreUnusable
         | StorageFailure e) {
       throw new DataFailure(e);
     } catch (IOException e) {
-      throw DataDirectory.unusable(config.identity().dataDirectory(), e);
+      throw DataDirectory.unusable(directory.path(), e);
     }
-  }
-
-  private static Optional<Path> logDirectory(MemberConfig config) {
-    Path usual = config.identity().dataDirectory().resolve("member").resolve("wal");
-    Path configured = config.identity().logDirectory();
-    return configured.equals(usual) ? Optional.empty() : Optional.of(configured);
   }
 
   /// Makes this member the only one of its cluster, by an entry in its log. The store and the log
   /// are opened for this alone, and closed again.
-  private static void force(
-      DataDirectory directory,
-      MemberConfig config,
-      StoreOptions storeOptions,
-      LogOptions logOptions)
+  private static void force(DataDirectory directory, Options options, StoreOptions storeOptions)
       throws IOException, DataFailure {
     SnapshotFiles received = SnapshotFiles.open(directory);
-    try (StateAndLog opened = StateAndLog.open(directory, received, storeOptions, logOptions)) {
+    try (StateAndLog opened = StateAndLog.open(directory, received, storeOptions, options.log())) {
       ForcedCluster.writeInto(
           opened.recovery(),
           directory.identity(),
-          factsOf(opened.store(), config),
-          MemberIds.texts(config.identity().advertised().peerUrls()));
+          factsOf(opened.store(), options),
+          options.forceNewCluster().orElseThrow());
     }
   }
 
   private static MemberFiles openFounded(
-      DataDirectory directory,
-      MemberConfig config,
-      StoreOptions storeOptions,
-      LogOptions logOptions)
+      DataDirectory directory, Options options, StoreOptions storeOptions)
       throws IOException, DataFailure {
     KnownPeers knownPeers =
         KnownPeers.open(DirectoryFiles.at(directory.peers()), directory.identity().storeUuid());
     SnapshotFiles received = SnapshotFiles.open(directory);
-    StateAndLog opened = StateAndLog.open(directory, received, storeOptions, logOptions);
+    StateAndLog opened = StateAndLog.open(directory, received, storeOptions, options.log());
     try {
       received.deleteLeftovers();
       MvccStore store = opened.store();
@@ -147,7 +134,7 @@ public record MemberFiles(
           knownPeers,
           new StoreSnapshots(store, directory, received),
           store,
-          factsOf(store, config).configurationAt(store.appliedIndex()),
+          factsOf(store, options).configurationAt(store.appliedIndex()),
           opened.recovery());
     } catch (Throwable failure) {
       try (opened) {
@@ -156,19 +143,18 @@ public record MemberFiles(
     }
   }
 
-  private static ClusterState factsOf(MvccStore store, MemberConfig config) throws DataFailure {
+  private static ClusterState factsOf(MvccStore store, Options options) throws DataFailure {
     try {
       ClusterState facts = ClusterState.stored(store::meta);
-      refuseNewerVersion(facts, config);
+      refuseNewerVersion(facts, options);
       return facts;
     } catch (InvariantViolation | ProgramOutdated e) {
       throw new DataFailure("the state database cannot be used", e);
     }
   }
 
-  private static void refuseNewerVersion(ClusterState facts, MemberConfig config)
-      throws DataFailure {
-    ApiVersion own = versionOf(config);
+  private static void refuseNewerVersion(ClusterState facts, Options options) throws DataFailure {
+    ApiVersion own = options.version();
     Optional<ApiVersion> reached =
         facts.version().flatMap(stored -> ApiVersion.of(stored.getClusterVersion()));
     if (reached.filter(version -> version.compareTo(own) > 0).isPresent()) {
@@ -176,10 +162,6 @@ public record MemberFiles(
           "cluster cannot be downgraded: it has reached version %s, this member speaks %s"
               .formatted(reached.get(), own));
     }
-  }
-
-  private static ApiVersion versionOf(MemberConfig config) {
-    return ApiVersion.of(config.reportedVersion()).orElseThrow();
   }
 
   /// Identifies the member, its store and this boot to the peers.

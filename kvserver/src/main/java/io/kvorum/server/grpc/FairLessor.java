@@ -1,7 +1,9 @@
 package io.kvorum.server.grpc;
 
+import io.kvorum.lease.KeepAliveResult;
 import io.kvorum.lease.LeaseId;
 import io.kvorum.lease.ListedLease;
+import io.kvorum.lease.TimeToLiveResult;
 import io.kvorum.server.admission.CallAccount;
 import io.kvorum.server.admission.FairLimiter;
 import io.kvorum.server.apply.LeaseFailure;
@@ -43,12 +45,12 @@ public final class FairLessor implements Lessor {
   }
 
   @Override
-  public void keepAlive(LeaseId lease, Executor loop, Callback<KeepAlive> callback) {
+  public void keepAlive(LeaseId lease, Executor loop, Callback<KeepAliveResult> callback) {
     admit(keepAlives, loop, callback, admitted -> lessor.keepAlive(lease, loop, admitted));
   }
 
   @Override
-  public void timeToLive(LeaseId lease, Executor loop, Callback<TimeToLive> callback) {
+  public void timeToLive(LeaseId lease, Executor loop, Callback<TimeToLiveResult> callback) {
     admit(lookups, loop, callback, admitted -> lessor.timeToLive(lease, loop, admitted));
   }
 

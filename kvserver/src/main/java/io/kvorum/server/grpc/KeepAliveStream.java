@@ -3,13 +3,13 @@ package io.kvorum.server.grpc;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import io.kvorum.lease.KeepAliveResult;
 import io.kvorum.lease.LeaseId;
 import io.kvorum.proto.etcd.LeaseKeepAliveRequest;
 import io.kvorum.proto.etcd.LeaseKeepAliveResponse;
 import io.kvorum.server.admission.CallAccount;
 import io.kvorum.server.apply.LeaseFailure;
 import io.kvorum.server.apply.Lessor;
-import io.kvorum.server.apply.Lessor.KeepAlive;
 import io.kvorum.server.auth.RequiredAccess;
 import io.kvorum.server.auth.RequiredAccess.Right;
 import io.kvorum.server.grpc.call.AccessControl;
@@ -119,7 +119,7 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
     }
   }
 
-  private final class OpenRequest implements Lessor.Callback<KeepAlive> {
+  private final class OpenRequest implements Lessor.Callback<KeepAliveResult> {
     private final long id;
     private final long revision;
     private Optional<LeaseKeepAliveResponse> answer = Optional.empty();
@@ -132,11 +132,11 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
     }
 
     @Override
-    public void answered(KeepAlive keepAlive) {
+    public void answered(KeepAliveResult keepAlive) {
       long ttlSeconds =
           switch (keepAlive) {
-            case KeepAlive.Renewed(var seconds) -> seconds;
-            case KeepAlive.Gone() -> 0;
+            case KeepAliveResult.Renewed(var seconds) -> seconds;
+            case KeepAliveResult.NotFound() -> 0;
           };
       answer =
           Optional.of(

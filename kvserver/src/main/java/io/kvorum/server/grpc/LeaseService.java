@@ -6,6 +6,7 @@ import io.grpc.stub.StreamObserver;
 import io.kvorum.invariant.Invariant;
 import io.kvorum.lease.LeaseId;
 import io.kvorum.lease.ListedLease;
+import io.kvorum.lease.TimeToLiveResult;
 import io.kvorum.proto.command.LogCommand;
 import io.kvorum.proto.etcd.LeaseGrantRequest;
 import io.kvorum.proto.etcd.LeaseGrantResponse;
@@ -22,7 +23,6 @@ import io.kvorum.proto.etcd.LeaseTimeToLiveResponse;
 import io.kvorum.server.admission.CallAccount;
 import io.kvorum.server.apply.LeaseFailure;
 import io.kvorum.server.apply.Lessor;
-import io.kvorum.server.apply.Lessor.TimeToLive;
 import io.kvorum.server.auth.RequiredAccess;
 import io.kvorum.server.auth.RequiredAccess.Right;
 import io.kvorum.server.grpc.call.AccessControl;
@@ -142,7 +142,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
         loops.current(),
         new Lessor.Callback<>() {
           @Override
-          public void answered(TimeToLive answer) {
+          public void answered(TimeToLiveResult answer) {
             // The answer is from the leader, which may already have turned access control on.
             call.run(() -> access.whenCurrent(() -> respond(request, answer, reply), reply::fail));
           }
@@ -155,22 +155,22 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
   }
 
   private void respond(
-      LeaseTimeToLiveRequest request, TimeToLive time, Reply<LeaseTimeToLiveResponse> reply) {
+      LeaseTimeToLiveRequest request, TimeToLiveResult time, Reply<LeaseTimeToLiveResponse> reply) {
     LeaseTimeToLiveResponse response = response(request.getID(), time);
-    if (request.getKeys() && time instanceof TimeToLive.Alive) {
+    if (request.getKeys() && time instanceof TimeToLiveResult.Alive) {
       scans.listings().addKeys(response, reply);
     } else {
       reply.send(response);
     }
   }
 
-  private LeaseTimeToLiveResponse response(long id, TimeToLive answer) {
+  private LeaseTimeToLiveResponse response(long id, TimeToLiveResult answer) {
     LeaseTimeToLiveResponse.Builder response =
         LeaseTimeToLiveResponse.newBuilder().setHeader(headers.at(access.head())).setID(id);
     return switch (answer) {
-      case TimeToLive.Alive(var remaining, var granted) ->
+      case TimeToLiveResult.Alive(var remaining, var granted) ->
           response.setTTL(remaining).setGrantedTTL(granted).build();
-      case TimeToLive.Absent() -> response.setTTL(-1).build();
+      case TimeToLiveResult.NotFound() -> response.setTTL(-1).build();
     };
   }
 

@@ -1,7 +1,9 @@
 package io.kvorum.server.observe;
 
+import io.kvorum.lease.KeepAliveResult;
 import io.kvorum.lease.LeaseId;
 import io.kvorum.lease.ListedLease;
+import io.kvorum.lease.TimeToLiveResult;
 import io.kvorum.proto.command.LogCommand;
 import io.kvorum.server.apply.LeaseFailure;
 import io.kvorum.server.apply.Lessor;
@@ -126,14 +128,14 @@ public final class RequestMetrics {
   public Lessor around(Lessor lessor) {
     return new Lessor() {
       @Override
-      public void keepAlive(LeaseId lease, Executor loop, Callback<KeepAlive> callback) {
+      public void keepAlive(LeaseId lease, Executor loop, Callback<KeepAliveResult> callback) {
         lessor.keepAlive(
             lease,
             loop,
             new Callback<>() {
               @Override
-              public void answered(KeepAlive answer) {
-                if (answer instanceof KeepAlive.Renewed) {
+              public void answered(KeepAliveResult answer) {
+                if (answer instanceof KeepAliveResult.Renewed) {
                   renewed.increment();
                 }
                 callback.answered(answer);
@@ -147,7 +149,7 @@ public final class RequestMetrics {
       }
 
       @Override
-      public void timeToLive(LeaseId lease, Executor loop, Callback<TimeToLive> callback) {
+      public void timeToLive(LeaseId lease, Executor loop, Callback<TimeToLiveResult> callback) {
         lessor.timeToLive(lease, loop, callback);
       }
 

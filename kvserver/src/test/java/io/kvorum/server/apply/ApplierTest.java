@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.kvorum.invariant.InvariantViolation;
+import io.kvorum.lease.KeepAliveResult;
 import io.kvorum.lease.LeaseId;
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.proto.command.LogCommand;
@@ -182,11 +183,11 @@ class ApplierTest {
             LogCommand.newBuilder()
                 .setLeaseGrant(LeaseGrantRequest.newBuilder().setID(7).setTTL(60)))
         .join();
-    CompletableFuture<Lessor.KeepAlive> answer = new CompletableFuture<>();
+    CompletableFuture<KeepAliveResult> answer = new CompletableFuture<>();
 
     lessor.keepAlive(new LeaseId(7), Runnable::run, future(answer));
 
-    assertThat(answer.join()).isEqualTo(new Lessor.KeepAlive.Renewed(60));
+    assertThat(answer.join()).isEqualTo(new KeepAliveResult.Renewed(60));
   }
 
   static Stream<Named<List<LogCommand.Builder>>> slowWork() {
@@ -223,7 +224,7 @@ class ApplierTest {
 
     List<String> answers = answersAround(work, this::keepLease7Alive);
 
-    assertThat(answers).containsExactly(new Lessor.KeepAlive.Renewed(LONG_TTL).toString(), "done");
+    assertThat(answers).containsExactly(new KeepAliveResult.Renewed(LONG_TTL).toString(), "done");
   }
 
   @Test
@@ -237,7 +238,7 @@ class ApplierTest {
     while (answers.size() < 2) {
       Thread.onSpinWait();
     }
-    assertThat(answers).containsExactly("done", new Lessor.KeepAlive.Gone().toString());
+    assertThat(answers).containsExactly("done", new KeepAliveResult.NotFound().toString());
   }
 
   private void grantLease7() {
@@ -247,7 +248,7 @@ class ApplierTest {
   }
 
   private void keepLease7Alive(List<String> heard) {
-    CompletableFuture<Lessor.KeepAlive> answer = new CompletableFuture<>();
+    CompletableFuture<KeepAliveResult> answer = new CompletableFuture<>();
     var _ = answer.whenComplete((result, _) -> heard.add(String.valueOf(result)));
     lessor.keepAlive(new LeaseId(7), Runnable::run, future(answer));
   }
@@ -299,7 +300,7 @@ class ApplierTest {
   @Test
   void closed_requestArrives_isStopped() {
     applier.close();
-    CompletableFuture<Lessor.KeepAlive> answer = new CompletableFuture<>();
+    CompletableFuture<KeepAliveResult> answer = new CompletableFuture<>();
 
     lessor.keepAlive(new LeaseId(7), Runnable::run, future(answer));
 

@@ -2,6 +2,7 @@ package io.kvorum.server.apply;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.lease.KeepAliveResult;
 import io.kvorum.lease.LeaseId;
 import io.kvorum.lease.ListedLease;
 import io.kvorum.proto.command.LogCommand;
@@ -112,7 +113,7 @@ class InstalledSnapshotTest {
   void leaderThatWasDeposedUnheard_snapshotInstalled_vouchesForNoLease() {
     behind.becomeLeader(4);
     behind.clock.advance(Duration.ofSeconds(61)); // the lease has expired
-    LeaseOutcomes<Lessor.KeepAlive> outcomes = new LeaseOutcomes<>();
+    LeaseOutcomes<KeepAliveResult> outcomes = new LeaseOutcomes<>();
     behind.leases.keepAlive(new LeaseId(8), behind.loop, outcomes, behind.clock.getAsLong());
     ahead.put("a", "1");
     ahead.put("b", "1");

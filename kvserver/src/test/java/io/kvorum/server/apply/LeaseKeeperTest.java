@@ -2,14 +2,14 @@ package io.kvorum.server.apply;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.lease.KeepAliveResult;
 import io.kvorum.lease.LeaseId;
 import io.kvorum.lease.ListedLease;
+import io.kvorum.lease.TimeToLiveResult;
 import io.kvorum.proto.command.LogCommand;
 import io.kvorum.proto.etcd.LeaseGrantRequest;
 import io.kvorum.proto.etcd.LeaseRevokeRequest;
 import io.kvorum.server.LeaseOutcomes;
-import io.kvorum.server.apply.Lessor.KeepAlive;
-import io.kvorum.server.apply.Lessor.TimeToLive;
 import io.kvorum.server.command.CommandCodec;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -56,7 +56,7 @@ class LeaseKeeperTest {
     int logged = bench.log.size();
 
     for (int i = 0; i < 30; i++) {
-      assertThat(keepAlive(LEASE_7).all).containsExactly(new KeepAlive.Renewed(10));
+      assertThat(keepAlive(LEASE_7).all).containsExactly(new KeepAliveResult.Renewed(10));
       bench.tick(Duration.ofSeconds(3));
     }
 
@@ -67,8 +67,8 @@ class LeaseKeeperTest {
   /// Case 39.
   @Test
   void missingLease_keptAlive_isGone_askedForItsTime_isAbsent() {
-    assertThat(keepAlive(LEASE_7).all).containsExactly(new KeepAlive.Gone());
-    assertThat(timeToLive(LEASE_7).all).containsExactly(new TimeToLive.Absent());
+    assertThat(keepAlive(LEASE_7).all).containsExactly(new KeepAliveResult.NotFound());
+    assertThat(timeToLive(LEASE_7).all).containsExactly(new TimeToLiveResult.NotFound());
   }
 
   @Test
@@ -76,18 +76,18 @@ class LeaseKeeperTest {
     grant(7, 10);
     bench.clock.advance(Duration.ofSeconds(10));
 
-    LeaseOutcomes<KeepAlive> answer = keepAlive(LEASE_7);
+    LeaseOutcomes<KeepAliveResult> answer = keepAlive(LEASE_7);
     assertThat(answer.all).isEmpty();
     bench.tick(Duration.ofMillis(500));
 
-    assertThat(answer.all).containsExactly(new KeepAlive.Gone());
+    assertThat(answer.all).containsExactly(new KeepAliveResult.NotFound());
   }
 
   @Test
   void expiredLease_revokeNeverComes_keepAliveTimesOut() {
     grant(7, 10);
     bench.clock.advance(Duration.ofSeconds(10));
-    LeaseOutcomes<KeepAlive> answer = keepAlive(LEASE_7);
+    LeaseOutcomes<KeepAliveResult> answer = keepAlive(LEASE_7);
 
     bench.leases.tick(bench.clock.advance(Duration.ofSeconds(7)));
     bench.settle();
@@ -100,7 +100,7 @@ class LeaseKeeperTest {
     grant(7, 10);
     bench.clock.advance(Duration.ofMillis(2_500));
 
-    assertThat(timeToLive(LEASE_7).all).containsExactly(new TimeToLive.Alive(7, 10));
+    assertThat(timeToLive(LEASE_7).all).containsExactly(new TimeToLiveResult.Alive(7, 10));
   }
 
   @Test
@@ -111,7 +111,7 @@ class LeaseKeeperTest {
 
     restart();
 
-    assertThat(timeToLive(LEASE_7).all).containsExactly(new TimeToLive.Alive(81, 100));
+    assertThat(timeToLive(LEASE_7).all).containsExactly(new TimeToLiveResult.Alive(81, 100));
   }
 
   @Test
@@ -119,15 +119,15 @@ class LeaseKeeperTest {
     grant(7, 100);
     bench.tick(Duration.ofSeconds(10));
 
-    LeaseOutcomes<KeepAlive> first = keepAlive(LEASE_7);
-    LeaseOutcomes<KeepAlive> second = keepAlive(LEASE_7);
+    LeaseOutcomes<KeepAliveResult> first = keepAlive(LEASE_7);
+    LeaseOutcomes<KeepAliveResult> second = keepAlive(LEASE_7);
     assertThat(first.all).isEmpty();
     bench.applyAll();
 
-    assertThat(first.all).containsExactly(new KeepAlive.Renewed(100));
-    assertThat(second.all).containsExactly(new KeepAlive.Renewed(100));
+    assertThat(first.all).containsExactly(new KeepAliveResult.Renewed(100));
+    assertThat(second.all).containsExactly(new KeepAliveResult.Renewed(100));
     restart();
-    assertThat(timeToLive(LEASE_7).all).containsExactly(new TimeToLive.Alive(101, 100));
+    assertThat(timeToLive(LEASE_7).all).containsExactly(new TimeToLiveResult.Alive(101, 100));
   }
 
   @Test
@@ -150,16 +150,16 @@ class LeaseKeeperTest {
   void clearOfUnknownOutcome_keepAliveFails_andTheNextOneClearsAgain() {
     grant(7, 100);
     bench.tick(Duration.ofSeconds(10));
-    LeaseOutcomes<KeepAlive> first = keepAlive(LEASE_7);
+    LeaseOutcomes<KeepAliveResult> first = keepAlive(LEASE_7);
 
     bench.proposals.tick(bench.clock.advance(Duration.ofSeconds(7)));
     bench.settle();
     assertThat(first.all).containsExactly(LeaseFailure.TIMED_OUT);
-    LeaseOutcomes<KeepAlive> second = keepAlive(LEASE_7);
+    LeaseOutcomes<KeepAliveResult> second = keepAlive(LEASE_7);
     assertThat(second.all).isEmpty();
     bench.applyAll();
 
-    assertThat(second.all).containsExactly(new KeepAlive.Renewed(100));
+    assertThat(second.all).containsExactly(new KeepAliveResult.Renewed(100));
   }
 
   @Test
@@ -167,11 +167,11 @@ class LeaseKeeperTest {
     grant(7, 100);
     bench.tick(Duration.ofSeconds(10));
     bench.propose(LogCommand.newBuilder().setLeaseRevoke(LeaseRevokeRequest.newBuilder().setID(7)));
-    LeaseOutcomes<KeepAlive> answer = keepAlive(LEASE_7);
+    LeaseOutcomes<KeepAliveResult> answer = keepAlive(LEASE_7);
 
     bench.applyAll();
 
-    assertThat(answer.all).containsExactly(new KeepAlive.Gone());
+    assertThat(answer.all).containsExactly(new KeepAliveResult.NotFound());
   }
 
   /// Case 41.
@@ -207,7 +207,7 @@ class LeaseKeeperTest {
   void leadershipLost_waitingKeepAliveFails_andItsExpiryIsIgnored() {
     grant(7, 10);
     bench.clock.advance(Duration.ofSeconds(10));
-    LeaseOutcomes<KeepAlive> answer = keepAlive(LEASE_7);
+    LeaseOutcomes<KeepAliveResult> answer = keepAlive(LEASE_7);
     bench.leases.tick(bench.clock.advance(Duration.ofMillis(500)));
 
     bench.follow(4);
@@ -220,20 +220,20 @@ class LeaseKeeperTest {
   void noLeaderYet_requestWaitsForOne() {
     bench.close();
     bench = new Workbench(directory);
-    LeaseOutcomes<KeepAlive> answer = keepAlive(LEASE_7);
+    LeaseOutcomes<KeepAliveResult> answer = keepAlive(LEASE_7);
     assertThat(answer.all).isEmpty();
 
     bench.becomeLeader(4);
     bench.settle();
 
-    assertThat(answer.all).containsExactly(new KeepAlive.Gone());
+    assertThat(answer.all).containsExactly(new KeepAliveResult.NotFound());
   }
 
   @Test
   void noLeaderAtAll_requestTimesOut() {
     bench.close();
     bench = new Workbench(directory);
-    LeaseOutcomes<KeepAlive> answer = keepAlive(LEASE_7);
+    LeaseOutcomes<KeepAliveResult> answer = keepAlive(LEASE_7);
 
     bench.leases.tick(bench.clock.advance(Duration.ofSeconds(7)));
     bench.settle();
@@ -260,7 +260,7 @@ class LeaseKeeperTest {
   void memberStops_waitingRequestsFail() {
     grant(7, 10);
     bench.clock.advance(Duration.ofSeconds(10));
-    LeaseOutcomes<KeepAlive> answer = keepAlive(LEASE_7);
+    LeaseOutcomes<KeepAliveResult> answer = keepAlive(LEASE_7);
 
     bench.leases.close();
     bench.loop.runAll();
@@ -295,15 +295,15 @@ class LeaseKeeperTest {
         .setLeaseGrant(LeaseGrantRequest.newBuilder().setID(id).setTTL(ttlSeconds));
   }
 
-  private LeaseOutcomes<KeepAlive> keepAlive(LeaseId lease) {
-    LeaseOutcomes<KeepAlive> outcomes = new LeaseOutcomes<>();
+  private LeaseOutcomes<KeepAliveResult> keepAlive(LeaseId lease) {
+    LeaseOutcomes<KeepAliveResult> outcomes = new LeaseOutcomes<>();
     bench.leases.keepAlive(lease, bench.loop, outcomes, now());
     bench.settle();
     return outcomes;
   }
 
-  private LeaseOutcomes<TimeToLive> timeToLive(LeaseId lease) {
-    LeaseOutcomes<TimeToLive> outcomes = new LeaseOutcomes<>();
+  private LeaseOutcomes<TimeToLiveResult> timeToLive(LeaseId lease) {
+    LeaseOutcomes<TimeToLiveResult> outcomes = new LeaseOutcomes<>();
     bench.leases.timeToLive(lease, bench.loop, outcomes, now());
     bench.settle();
     return outcomes;

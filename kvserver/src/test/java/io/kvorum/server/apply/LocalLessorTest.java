@@ -2,8 +2,10 @@ package io.kvorum.server.apply;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.lease.KeepAliveResult;
 import io.kvorum.lease.LeaseId;
 import io.kvorum.lease.ListedLease;
+import io.kvorum.lease.TimeToLiveResult;
 import io.kvorum.proto.command.LogCommand;
 import io.kvorum.proto.etcd.LeaseGrantRequest;
 import io.kvorum.proto.etcd.LeaseRevokeRequest;
@@ -11,8 +13,6 @@ import io.kvorum.raft.membership.MemberId;
 import io.kvorum.server.HeldReads;
 import io.kvorum.server.LeaseOutcomes;
 import io.kvorum.server.Statuses;
-import io.kvorum.server.apply.Lessor.KeepAlive;
-import io.kvorum.server.apply.Lessor.TimeToLive;
 import io.kvorum.server.read.LinearizableReads.Need;
 import io.kvorum.server.read.ReadFailure;
 import java.nio.file.Path;
@@ -31,8 +31,8 @@ class LocalLessorTest {
   @TempDir Path directory;
   private final Statuses status = new Statuses(Workbench.MEMBER_5);
   private final HeldReads reads = new HeldReads();
-  private final LeaseOutcomes<KeepAlive> keptAlive = new LeaseOutcomes<>();
-  private final LeaseOutcomes<TimeToLive> timeLeft = new LeaseOutcomes<>();
+  private final LeaseOutcomes<KeepAliveResult> keptAlive = new LeaseOutcomes<>();
+  private final LeaseOutcomes<TimeToLiveResult> timeLeft = new LeaseOutcomes<>();
   private Workbench bench;
   private LocalLessor lessor;
 
@@ -61,7 +61,7 @@ class LocalLessorTest {
     assertThat(keptAlive.all).isEmpty();
     bench.serveRequests();
 
-    assertThat(keptAlive.all).containsExactly(new KeepAlive.Renewed(60));
+    assertThat(keptAlive.all).containsExactly(new KeepAliveResult.Renewed(60));
     assertThat(reads.waiting()).isZero();
   }
 
@@ -77,7 +77,7 @@ class LocalLessorTest {
     bench.applied(LogCommand.newBuilder().setLeaseRevoke(LeaseRevokeRequest.newBuilder().setID(7)));
     bench.serveRequests();
 
-    assertThat(keptAlive.all).containsExactly(new KeepAlive.Gone());
+    assertThat(keptAlive.all).containsExactly(new KeepAliveResult.NotFound());
   }
 
   /// The next leader does not know about this renewal, so no client may be told about it.
@@ -103,7 +103,7 @@ class LocalLessorTest {
     assertThat(keptAlive.all).isEmpty();
     bench.serveRequests();
 
-    assertThat(keptAlive.all).containsExactly(new KeepAlive.Gone());
+    assertThat(keptAlive.all).containsExactly(new KeepAliveResult.NotFound());
     assertThat(reads.waiting()).isZero();
   }
 
@@ -119,7 +119,7 @@ class LocalLessorTest {
     assertThat(keptAlive.all).as("the renewal that counts is not proven").isEmpty();
     confirm();
 
-    assertThat(keptAlive.all).containsExactly(new KeepAlive.Renewed(60));
+    assertThat(keptAlive.all).containsExactly(new KeepAliveResult.Renewed(60));
   }
 
   @Test
@@ -131,7 +131,7 @@ class LocalLessorTest {
     confirm();
     bench.serveRequests();
 
-    assertThat(timeLeft.all).containsExactly(new TimeToLive.Alive(59, 60));
+    assertThat(timeLeft.all).containsExactly(new TimeToLiveResult.Alive(59, 60));
   }
 
   @Test

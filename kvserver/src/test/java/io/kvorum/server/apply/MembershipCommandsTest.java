@@ -8,10 +8,10 @@ import io.kvorum.proto.command.ClusterVersion;
 import io.kvorum.proto.command.LogCommand;
 import io.kvorum.proto.command.MemberAttributes;
 import io.kvorum.proto.storage.Member;
+import io.kvorum.proto.storage.Membership;
 import io.kvorum.server.command.FeatureLevel;
 import io.kvorum.server.command.ProgramOutdated;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
@@ -101,7 +101,11 @@ class MembershipCommandsTest {
     Map<String, ByteString> facts =
         Map.of(
             StoredFact.MEMBERSHIP.key(),
-            MembershipCommands.founded(List.of(Workbench.FOUNDER)).toByteString(),
+            Membership.newBuilder()
+                .setVersion(1)
+                .addMembers(Workbench.FOUNDER)
+                .build()
+                .toByteString(),
             StoredFact.CLUSTER_VERSION.key(),
             io.kvorum.proto.storage.ClusterVersion.newBuilder()
                 .setVersion(1)

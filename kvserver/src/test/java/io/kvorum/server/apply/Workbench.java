@@ -113,7 +113,7 @@ public final class Workbench implements AutoCloseable {
             batches.leases(),
             proposals,
             applyLoop,
-            ApplyLimits.of(Duration.ofSeconds(1), Duration.ofSeconds(7)));
+            LessorLimits.of(Duration.ofSeconds(1), Duration.ofSeconds(7)));
   }
 
   /// Opens a store of a cluster whose first member is [#FOUNDER]. A store belongs to the first

@@ -3,7 +3,9 @@ package io.kvorum.server.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.kvorum.lease.KeepAliveResult;
 import io.kvorum.lease.LeaseId;
+import io.kvorum.lease.TimeToLiveResult;
 import io.kvorum.mvcc.HashResult;
 import io.kvorum.proto.peer.Answer;
 import io.kvorum.proto.peer.HashAnswer;
@@ -11,8 +13,6 @@ import io.kvorum.proto.peer.KeepAliveAnswer;
 import io.kvorum.proto.peer.Question;
 import io.kvorum.proto.peer.TimeToLiveAnswer;
 import io.kvorum.proto.peer.VersionAnswer;
-import io.kvorum.server.apply.Lessor.KeepAlive;
-import io.kvorum.server.apply.Lessor.TimeToLive;
 import io.kvorum.server.cluster.CallFailure.Refusal;
 import io.kvorum.server.cluster.PeerAnswer.Change.Obstacle;
 import java.util.List;
@@ -41,10 +41,10 @@ class CallCodecTest {
   void everyAnswer_encodedAndRead_isTheSame() {
     for (PeerAnswer answer :
         List.of(
-            new PeerAnswer.KeepAlive(new KeepAlive.Renewed(60)),
-            new PeerAnswer.KeepAlive(new KeepAlive.Gone()),
-            new PeerAnswer.TimeToLive(new TimeToLive.Alive(0, 60)),
-            new PeerAnswer.TimeToLive(new TimeToLive.Absent()),
+            new PeerAnswer.KeepAlive(new KeepAliveResult.Renewed(60)),
+            new PeerAnswer.KeepAlive(new KeepAliveResult.NotFound()),
+            new PeerAnswer.TimeToLive(new TimeToLiveResult.Alive(0, 60)),
+            new PeerAnswer.TimeToLive(new TimeToLiveResult.NotFound()),
             new PeerAnswer.Change(Obstacle.NONE),
             new PeerAnswer.Change(Obstacle.FOR_NOW),
             new PeerAnswer.Change(Obstacle.LEARNER_NOT_READY),

@@ -2,16 +2,16 @@ package io.kvorum.server.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.lease.KeepAliveResult;
 import io.kvorum.lease.LeaseId;
 import io.kvorum.lease.ListedLease;
+import io.kvorum.lease.TimeToLiveResult;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.server.LeaseOutcomes;
 import io.kvorum.server.ManualClock;
 import io.kvorum.server.ManualLoop;
 import io.kvorum.server.Statuses;
 import io.kvorum.server.apply.LeaseFailure;
-import io.kvorum.server.apply.Lessor.KeepAlive;
-import io.kvorum.server.apply.Lessor.TimeToLive;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
@@ -29,8 +29,8 @@ class ForwardingLessorTest {
   private final ManualClock clock = new ManualClock();
   private final ManualLoop loop = new ManualLoop();
   private final Network network = new Network();
-  private final LeaseOutcomes<KeepAlive> keptAlive = new LeaseOutcomes<>();
-  private final LeaseOutcomes<TimeToLive> timeLeft = new LeaseOutcomes<>();
+  private final LeaseOutcomes<KeepAliveResult> keptAlive = new LeaseOutcomes<>();
+  private final LeaseOutcomes<TimeToLiveResult> timeLeft = new LeaseOutcomes<>();
   private final Side one = new Side(ONE);
   private final Side two = new Side(TWO);
   private final Side three = new Side(THREE);
@@ -61,7 +61,7 @@ class ForwardingLessorTest {
               FixedFacts.VERSION));
     }
 
-    void answer(KeepAlive answer) {
+    void answer(KeepAliveResult answer) {
       member.keepAlives.remove().answer(answer);
       settle();
     }
@@ -86,7 +86,7 @@ class ForwardingLessorTest {
 
     two.answer(renewed(60));
 
-    assertThat(keptAlive.all).containsExactly(new KeepAlive.Renewed(60));
+    assertThat(keptAlive.all).containsExactly(new KeepAliveResult.Renewed(60));
   }
 
   @Test
@@ -103,9 +103,9 @@ class ForwardingLessorTest {
   @Test
   void keepAliveOfAMissingLease_atAFollower_isGone() {
     keepAlive(LEASE_7);
-    two.answer(new KeepAlive.Gone());
+    two.answer(new KeepAliveResult.NotFound());
 
-    assertThat(keptAlive.all).containsExactly(new KeepAlive.Gone());
+    assertThat(keptAlive.all).containsExactly(new KeepAliveResult.NotFound());
   }
 
   @Test
@@ -135,7 +135,7 @@ class ForwardingLessorTest {
     tick(TICK);
     three.answer(renewed(60));
 
-    assertThat(keptAlive.all).containsExactly(new KeepAlive.Renewed(60));
+    assertThat(keptAlive.all).containsExactly(new KeepAliveResult.Renewed(60));
   }
 
   @Test
@@ -178,7 +178,7 @@ class ForwardingLessorTest {
     tick(TICK);
     three.answer(renewed(60));
 
-    assertThat(keptAlive.all).containsExactly(new KeepAlive.Renewed(60));
+    assertThat(keptAlive.all).containsExactly(new KeepAliveResult.Renewed(60));
   }
 
   /// The leader was deposed before it could prove its leadership, so its renewal does not count.
@@ -193,7 +193,7 @@ class ForwardingLessorTest {
     tick(TICK);
     three.answer(renewed(50));
 
-    assertThat(keptAlive.all).containsExactly(new KeepAlive.Renewed(50));
+    assertThat(keptAlive.all).containsExactly(new KeepAliveResult.Renewed(50));
   }
 
   @Test
@@ -221,7 +221,7 @@ class ForwardingLessorTest {
     tick(TICK);
     two.answer(renewed(60));
 
-    assertThat(keptAlive.all).containsExactly(new KeepAlive.Renewed(60));
+    assertThat(keptAlive.all).containsExactly(new KeepAliveResult.Renewed(60));
   }
 
   @Test
@@ -301,20 +301,20 @@ class ForwardingLessorTest {
   void timeToLive_atAFollower_isTheLeaders() {
     lessor.timeToLive(LEASE_7, loop, timeLeft);
     settle();
-    two.member.timesToLive.remove().answer(new TimeToLive.Alive(59, 60));
+    two.member.timesToLive.remove().answer(new TimeToLiveResult.Alive(59, 60));
     settle();
 
-    assertThat(timeLeft.all).containsExactly(new TimeToLive.Alive(59, 60));
+    assertThat(timeLeft.all).containsExactly(new TimeToLiveResult.Alive(59, 60));
   }
 
   @Test
   void timeToLiveOfAMissingLease_atAFollower_isAbsent() {
     lessor.timeToLive(LEASE_7, loop, timeLeft);
     settle();
-    two.member.timesToLive.remove().answer(new TimeToLive.Absent());
+    two.member.timesToLive.remove().answer(new TimeToLiveResult.NotFound());
     settle();
 
-    assertThat(timeLeft.all).containsExactly(new TimeToLive.Absent());
+    assertThat(timeLeft.all).containsExactly(new TimeToLiveResult.NotFound());
   }
 
   @Test
@@ -327,8 +327,8 @@ class ForwardingLessorTest {
     assertThat(listed.all).containsExactly(List.of(new ListedLease(new LeaseId(99), 0)));
   }
 
-  private static KeepAlive renewed(long ttlSeconds) {
-    return new KeepAlive.Renewed(ttlSeconds);
+  private static KeepAliveResult renewed(long ttlSeconds) {
+    return new KeepAliveResult.Renewed(ttlSeconds);
   }
 
   private void keepAlive(LeaseId lease) {

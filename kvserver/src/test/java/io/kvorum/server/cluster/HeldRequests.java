@@ -1,7 +1,9 @@
 package io.kvorum.server.cluster;
 
+import io.kvorum.lease.KeepAliveResult;
 import io.kvorum.lease.LeaseId;
 import io.kvorum.lease.ListedLease;
+import io.kvorum.lease.TimeToLiveResult;
 import io.kvorum.server.apply.LeaseFailure;
 import io.kvorum.server.apply.Lessor;
 import java.util.ArrayDeque;
@@ -12,8 +14,8 @@ import java.util.concurrent.Executor;
 /// Holds the lease requests that a member has to answer itself, until the test answers them. Only
 /// the list of leases is answered immediately.
 final class HeldRequests implements Lessor {
-  final Queue<Asked<KeepAlive>> keepAlives = new ArrayDeque<>();
-  final Queue<Asked<TimeToLive>> timesToLive = new ArrayDeque<>();
+  final Queue<Asked<KeepAliveResult>> keepAlives = new ArrayDeque<>();
+  final Queue<Asked<TimeToLiveResult>> timesToLive = new ArrayDeque<>();
 
   record Asked<T>(LeaseId lease, Executor loop, Callback<T> callback) {
     void answer(T answer) {
@@ -26,12 +28,12 @@ final class HeldRequests implements Lessor {
   }
 
   @Override
-  public void keepAlive(LeaseId lease, Executor loop, Callback<KeepAlive> callback) {
+  public void keepAlive(LeaseId lease, Executor loop, Callback<KeepAliveResult> callback) {
     keepAlives.add(new Asked<>(lease, loop, callback));
   }
 
   @Override
-  public void timeToLive(LeaseId lease, Executor loop, Callback<TimeToLive> callback) {
+  public void timeToLive(LeaseId lease, Executor loop, Callback<TimeToLiveResult> callback) {
     timesToLive.add(new Asked<>(lease, loop, callback));
   }
 

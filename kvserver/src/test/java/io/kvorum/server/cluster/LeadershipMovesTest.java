@@ -11,8 +11,6 @@ import io.kvorum.server.ManualClock;
 import io.kvorum.server.Statuses;
 import io.kvorum.server.apply.Alarms;
 import io.kvorum.server.apply.ClusterState;
-import io.kvorum.server.config.MemberConfig.Consensus;
-import io.kvorum.server.config.MemberConfig.ReconfigurationChecks;
 import java.time.Duration;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -40,8 +38,7 @@ class LeadershipMovesTest {
     raft.stalled.add(new MemberId(2));
 
     new LeadershipMoves(SELF, raft, () -> cluster, connections, TIMEOUT)
-        .handOver(
-            new Consensus(Duration.ofMillis(1), TIMEOUT, true, 1, ReconfigurationChecks.STRICT));
+        .handOver(TIMEOUT, Duration.ofMillis(1));
 
     assertThat(raft.transferTargets).containsExactly(new MemberId(3));
   }

@@ -2,12 +2,12 @@ package io.kvorum.server.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.lease.KeepAliveResult;
 import io.kvorum.lease.LeaseId;
 import io.kvorum.proto.peer.Answer;
 import io.kvorum.proto.peer.Question;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.peer.WireCodec;
-import io.kvorum.server.apply.Lessor.KeepAlive;
 import java.util.List;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
@@ -20,7 +20,7 @@ class OutgoingNotesTest {
 
   @Test
   void questionsAndAnswers_taken_areOneNoteForEachMember() {
-    Answer answer = CallCodec.answer(4, new PeerAnswer.KeepAlive(new KeepAlive.Gone()));
+    Answer answer = CallCodec.answer(4, new PeerAnswer.KeepAlive(new KeepAliveResult.NotFound()));
     outgoing.add(MEMBER_3, question(1));
     outgoing.add(MEMBER_2, question(2));
     outgoing.add(MEMBER_3, answer);
@@ -43,7 +43,8 @@ class OutgoingNotesTest {
             token ->
                 outgoing.add(
                     MEMBER_2,
-                    CallCodec.answer(token, new PeerAnswer.KeepAlive(new KeepAlive.Renewed(60)))));
+                    CallCodec.answer(
+                        token, new PeerAnswer.KeepAlive(new KeepAliveResult.Renewed(60)))));
 
     List<OutgoingNotes.Addressed> notes = outgoing.take();
 

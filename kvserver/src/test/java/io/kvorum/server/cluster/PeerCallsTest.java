@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
+import io.kvorum.lease.KeepAliveResult;
 import io.kvorum.lease.LeaseId;
 import io.kvorum.proto.peer.Answer;
 import io.kvorum.proto.peer.KeepAliveAnswer;
@@ -13,7 +14,6 @@ import io.kvorum.proto.peer.TimeToLiveAnswer;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.server.ManualClock;
 import io.kvorum.server.ManualLoop;
-import io.kvorum.server.apply.Lessor.KeepAlive;
 import io.kvorum.server.cluster.CallFailure.NoAnswer;
 import io.kvorum.server.cluster.CallFailure.NotSent;
 import io.kvorum.server.cluster.CallFailure.Refusal;
@@ -32,8 +32,9 @@ class PeerCallsTest {
   private static final long FIRST_TOKEN = 5L << 32;
   private static final Duration TIMEOUT = Duration.ofSeconds(2);
   private static final PeerAnswer.KeepAlive RENEWED =
-      new PeerAnswer.KeepAlive(new KeepAlive.Renewed(60));
-  private static final PeerAnswer.KeepAlive GONE = new PeerAnswer.KeepAlive(new KeepAlive.Gone());
+      new PeerAnswer.KeepAlive(new KeepAliveResult.Renewed(60));
+  private static final PeerAnswer.KeepAlive GONE =
+      new PeerAnswer.KeepAlive(new KeepAliveResult.NotFound());
 
   private final ManualClock clock = new ManualClock();
   private final ManualLoop loop = new ManualLoop();

@@ -14,7 +14,6 @@ import io.kvorum.server.ManualClock;
 import io.kvorum.server.apply.Alarms;
 import io.kvorum.server.apply.ClusterState;
 import io.kvorum.server.command.MembershipRefusal;
-import io.kvorum.server.config.MemberConfig.ReconfigurationChecks;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

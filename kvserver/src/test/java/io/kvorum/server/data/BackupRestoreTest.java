@@ -24,15 +24,15 @@ import io.kvorum.server.backup.Damages;
 import io.kvorum.server.backup.DigestRule;
 import io.kvorum.server.backup.RandomHistory;
 import io.kvorum.server.backup.TestBackup;
-import io.kvorum.server.config.InitialCluster;
+import io.kvorum.server.config.ListenUrl;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.SplittableRandom;
-import java.util.TreeMap;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -41,10 +41,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /// Restores members from backups (decision 33).
 class BackupRestoreTest {
-  private static final InitialCluster CLUSTER =
-      new InitialCluster(new TreeMap<>(), InitialCluster.State.NEW, "token")
-          .withMembers("n1=http://10.0.0.1:2380,n2=http://10.0.0.2:2380,n3=http://10.0.0.3:2380")
-          .orElseThrow();
+  private static final Map<String, List<ListenUrl>> CLUSTER =
+      Map.of("n1", peerUrls("10.0.0.1"), "n2", peerUrls("10.0.0.2"), "n3", peerUrls("10.0.0.3"));
 
   @TempDir private Path directory;
   private Path file;
@@ -60,7 +58,11 @@ class BackupRestoreTest {
 
   private long restore(String name, Path place, DigestRule digest, long raise) throws Exception {
     return new BackupRestore(
-            file, digest, raise, new BackupRestore.Target(name, CLUSTER, place, Optional.empty()))
+            file,
+            digest,
+            raise,
+            new BackupRestore.Target(
+                Foundation.ofFounder(name, CLUSTER, "token"), place, Optional.empty()))
         .run(LogOptions.defaults(System::nanoTime), _ -> {});
   }
 
@@ -73,7 +75,8 @@ class BackupRestoreTest {
             file,
             DigestRule.DEMANDED,
             0,
-            new BackupRestore.Target("n1", CLUSTER, data, Optional.of(log)))
+            new BackupRestore.Target(
+                Foundation.ofFounder("n1", CLUSTER, "token"), data, Optional.of(log)))
         .run(LogOptions.defaults(System::nanoTime), _ -> {});
   }
 
@@ -204,7 +207,9 @@ class BackupRestoreTest {
     Files.writeString(file, "not a backup");
     assertThatThrownBy(this::restoreWithLog).isInstanceOf(DamagedBackup.class);
     DataDirectory.open(
-            directory.resolve("new"), Optional.of(log), () -> Foundation.ofFounder("n1", CLUSTER))
+            directory.resolve("new"),
+            Optional.of(log),
+            () -> Foundation.ofFounder("n1", CLUSTER, "token"))
         .close();
     var _ = new RandomHistory(3, 100).backup().writeTo(file);
 
@@ -245,7 +250,7 @@ class BackupRestoreTest {
     assertThatThrownBy(
             () ->
                 DataDirectory.open(
-                    data, Optional.of(log), () -> Foundation.ofFounder("n1", CLUSTER)))
+                    data, Optional.of(log), () -> Foundation.ofFounder("n1", CLUSTER, "token")))
         .isInstanceOf(DataFailure.class)
         .hasMessageContaining("a restore was interrupted");
 
@@ -253,7 +258,8 @@ class BackupRestoreTest {
     assertThat(data).isDirectoryNotContaining("glob:**/restoring");
     assertThat(log).isDirectoryNotContaining("glob:**/restoring");
     try (DataDirectory opened =
-        DataDirectory.open(data, Optional.of(log), () -> Foundation.ofFounder("n1", CLUSTER))) {
+        DataDirectory.open(
+            data, Optional.of(log), () -> Foundation.ofFounder("n1", CLUSTER, "token"))) {
       assertThat(opened.foundation()).isEmpty();
     }
   }
@@ -298,5 +304,9 @@ class BackupRestoreTest {
       }
       assertThat(txn.hash()).isNotZero();
     }
+  }
+
+  private static List<ListenUrl> peerUrls(String host) {
+    return List.of(new ListenUrl(ListenUrl.Scheme.HTTP, host, 2380, "http://" + host + ":2380"));
   }
 }

@@ -22,6 +22,7 @@ import io.kvorum.server.apply.ClusterState;
 import io.kvorum.server.config.CommandLine;
 import io.kvorum.server.config.MemberConfig;
 import io.kvorum.server.config.ServerFlags;
+import io.kvorum.server.discovery.Bootstrapper;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -63,7 +64,7 @@ class SnapshotStartTest {
 
   /// Starts a member, looks at its files, and stops it.
   private void start(Look look) throws Exception {
-    MemberFiles files = MemberFiles.open(config(), LogOptions.defaults(System::nanoTime));
+    MemberFiles files = Bootstrapper.open(config(), LogOptions.defaults(System::nanoTime));
     try {
       look.at(files);
     } finally {

@@ -11,8 +11,10 @@ import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.stub.MetadataUtils;
 import io.grpc.stub.StreamObserver;
+import io.kvorum.lease.KeepAliveResult;
 import io.kvorum.lease.LeaseId;
 import io.kvorum.lease.ListedLease;
+import io.kvorum.lease.TimeToLiveResult;
 import io.kvorum.proto.etcd.Compare;
 import io.kvorum.proto.etcd.HashKVRequest;
 import io.kvorum.proto.etcd.KVGrpc;
@@ -30,8 +32,6 @@ import io.kvorum.proto.etcd.RangeRequest;
 import io.kvorum.proto.etcd.RequestOp;
 import io.kvorum.proto.etcd.StatusRequest;
 import io.kvorum.proto.etcd.TxnRequest;
-import io.kvorum.server.apply.Lessor.KeepAlive;
-import io.kvorum.server.apply.Lessor.TimeToLive;
 import io.kvorum.server.auth.AuthRecords;
 import io.kvorum.server.command.Requester;
 import java.nio.file.Path;
@@ -215,10 +215,10 @@ class CallerRightsTest {
     Future<Status> denied =
         Calls.start(
             () -> Calls.failureOf(() -> served.as("alice", leases).leaseTimeToLive(request)));
-    served.lessor.<TimeToLive>next().answer(new TimeToLive.Alive(5, 10));
+    served.lessor.<TimeToLiveResult>next().answer(new TimeToLiveResult.Alive(5, 10));
     Future<Long> allowed =
         Calls.start(() -> served.as("root", leases).leaseTimeToLive(request).getTTL());
-    served.lessor.<TimeToLive>next().answer(new TimeToLive.Alive(5, 10));
+    served.lessor.<TimeToLiveResult>next().answer(new TimeToLiveResult.Alive(5, 10));
 
     assertThat(denied)
         .succeedsWithin(20, TimeUnit.SECONDS)
@@ -262,7 +262,7 @@ class CallerRightsTest {
         .withMessageContaining("permission denied");
 
     CompletableFuture<Long> ofRoot = renewal("root", 7);
-    served.lessor.<KeepAlive>next().answer(new KeepAlive.Renewed(60));
+    served.lessor.<KeepAliveResult>next().answer(new KeepAliveResult.Renewed(60));
 
     assertThat(ofRoot).succeedsWithin(20, TimeUnit.SECONDS).isEqualTo(60L);
   }

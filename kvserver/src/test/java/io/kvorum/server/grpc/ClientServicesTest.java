@@ -16,6 +16,7 @@ import io.grpc.Status;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.MetadataUtils;
 import io.grpc.stub.StreamObserver;
+import io.kvorum.lease.KeepAliveResult;
 import io.kvorum.proto.etcd.KVGrpc;
 import io.kvorum.proto.etcd.KVGrpc.KVBlockingStub;
 import io.kvorum.proto.etcd.LeaseGrpc;
@@ -27,7 +28,6 @@ import io.kvorum.proto.etcd.RequestOp;
 import io.kvorum.proto.etcd.TxnRequest;
 import io.kvorum.proto.etcd.TxnResponse;
 import io.kvorum.proto.etcd.WatchRequest;
-import io.kvorum.server.apply.Lessor.KeepAlive;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -240,7 +240,7 @@ class ClientServicesTest {
               .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(hasLeader(value)))
               .leaseKeepAlive(this);
       requests.onNext(LeaseKeepAliveRequest.newBuilder().setID(7).build());
-      served.lessor.<KeepAlive>next().answer(new KeepAlive.Gone());
+      served.lessor.<KeepAliveResult>next().answer(new KeepAliveResult.NotFound());
       answered.orTimeout(20, TimeUnit.SECONDS).join();
     }
 

@@ -6,8 +6,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
+import io.kvorum.lease.KeepAliveResult;
 import io.kvorum.lease.LeaseId;
 import io.kvorum.lease.ListedLease;
+import io.kvorum.lease.TimeToLiveResult;
 import io.kvorum.proto.command.LogCommand;
 import io.kvorum.proto.etcd.LeaseGrantRequest;
 import io.kvorum.proto.etcd.LeaseGrantResponse;
@@ -23,8 +25,6 @@ import io.kvorum.proto.etcd.LeaseStatus;
 import io.kvorum.proto.etcd.LeaseTimeToLiveRequest;
 import io.kvorum.proto.etcd.LeaseTimeToLiveResponse;
 import io.kvorum.server.apply.LeaseFailure;
-import io.kvorum.server.apply.Lessor.KeepAlive;
-import io.kvorum.server.apply.Lessor.TimeToLive;
 import io.kvorum.server.auth.AuthRecords;
 import io.kvorum.server.command.Rejection;
 import io.kvorum.server.grpc.ScriptedLessor.Asked;
@@ -131,13 +131,13 @@ class LeaseServiceTest {
     stream.ask(7);
     stream.ask(8);
     stream.ask(9);
-    Asked<KeepAlive> first = served.lessor.next();
-    Asked<KeepAlive> second = served.lessor.next();
-    Asked<KeepAlive> third = served.lessor.next();
+    Asked<KeepAliveResult> first = served.lessor.next();
+    Asked<KeepAliveResult> second = served.lessor.next();
+    Asked<KeepAliveResult> third = served.lessor.next();
 
-    third.answer(new KeepAlive.Renewed(90));
-    second.answer(new KeepAlive.Gone());
-    first.answer(new KeepAlive.Renewed(70));
+    third.answer(new KeepAliveResult.Renewed(90));
+    second.answer(new KeepAliveResult.NotFound());
+    first.answer(new KeepAliveResult.Renewed(70));
 
     assertThat(stream.next()).isEqualTo(response(7, 70, 1));
     assertThat(stream.next()).as("case 39").isEqualTo(response(8, 0, 1));
@@ -152,10 +152,10 @@ class LeaseServiceTest {
     KeepAlives stream = new KeepAlives();
     long before = served.put("a", "1");
     stream.ask(7);
-    Asked<KeepAlive> asked = served.lessor.next();
+    Asked<KeepAliveResult> asked = served.lessor.next();
 
     served.put("a", "2");
-    asked.answer(new KeepAlive.Renewed(70));
+    asked.answer(new KeepAliveResult.Renewed(70));
 
     assertThat(stream.next()).isEqualTo(response(7, 70, before));
   }
@@ -168,7 +168,7 @@ class LeaseServiceTest {
     stream.ask(7);
     stream.requests.onCompleted();
 
-    served.lessor.<KeepAlive>next().answer(new KeepAlive.Renewed(70));
+    served.lessor.<KeepAliveResult>next().answer(new KeepAliveResult.Renewed(70));
 
     assertThat(stream.next()).isEqualTo(response(7, 70, 1));
     assertThat(stream.next()).isEqualTo(Status.OK);
@@ -179,7 +179,7 @@ class LeaseServiceTest {
     KeepAlives stream = new KeepAlives();
     stream.ask(7);
 
-    served.lessor.<KeepAlive>next().fail(LeaseFailure.NO_LEADER);
+    served.lessor.<KeepAliveResult>next().fail(LeaseFailure.NO_LEADER);
 
     assertThat(((Status) stream.next()).getDescription()).isEqualTo("etcdserver: no leader");
   }
@@ -193,9 +193,9 @@ class LeaseServiceTest {
     }
 
     for (int i = 1; i <= count; i++) {
-      Asked<KeepAlive> asked = served.lessor.next();
+      Asked<KeepAliveResult> asked = served.lessor.next();
       assertThat(asked.about()).isEqualTo(new LeaseId(i));
-      asked.answer(new KeepAlive.Renewed(5));
+      asked.answer(new KeepAliveResult.Renewed(5));
     }
 
     for (int i = 1; i <= count; i++) {
@@ -210,10 +210,10 @@ class LeaseServiceTest {
             () ->
                 leases.leaseTimeToLive(
                     LeaseTimeToLiveRequest.newBuilder().setID(7).setKeys(true).build()));
-    Asked<TimeToLive> asked = served.lessor.next();
+    Asked<TimeToLiveResult> asked = served.lessor.next();
 
     long revision = served.lease(7, "b", "a");
-    asked.answer(new TimeToLive.Alive(41, 60));
+    asked.answer(new TimeToLiveResult.Alive(41, 60));
 
     assertThat(asked.about()).isEqualTo(new LeaseId(7));
     assertThat(answer.get())
@@ -236,7 +236,7 @@ class LeaseServiceTest {
                 leases.leaseTimeToLive(
                     LeaseTimeToLiveRequest.newBuilder().setID(7).setKeys(true).build()));
 
-    served.lessor.<TimeToLive>next().answer(new TimeToLive.Alive(41, 60));
+    served.lessor.<TimeToLiveResult>next().answer(new TimeToLiveResult.Alive(41, 60));
 
     assertThat(response.get().getTTL()).isEqualTo(-1);
     assertThat(response.get().getGrantedTTL()).isZero();
@@ -249,7 +249,7 @@ class LeaseServiceTest {
         Calls.start(
             () -> leases.leaseTimeToLive(LeaseTimeToLiveRequest.newBuilder().setID(7).build()));
 
-    served.lessor.<TimeToLive>next().answer(new TimeToLive.Absent());
+    served.lessor.<TimeToLiveResult>next().answer(new TimeToLiveResult.NotFound());
 
     assertThat(answer.get())
         .isEqualTo(
@@ -272,7 +272,7 @@ class LeaseServiceTest {
                         leases.leaseTimeToLive(
                             LeaseTimeToLiveRequest.newBuilder().setID(7).setKeys(true).build())));
 
-    served.lessor.<TimeToLive>next().answer(new TimeToLive.Alive(41, 60));
+    served.lessor.<TimeToLiveResult>next().answer(new TimeToLiveResult.Alive(41, 60));
 
     assertThat(answer.get().getDescription()).isEqualTo("etcdserver: user name is empty");
   }

@@ -1,7 +1,9 @@
 package io.kvorum.server.grpc;
 
+import io.kvorum.lease.KeepAliveResult;
 import io.kvorum.lease.LeaseId;
 import io.kvorum.lease.ListedLease;
+import io.kvorum.lease.TimeToLiveResult;
 import io.kvorum.server.apply.LeaseFailure;
 import io.kvorum.server.apply.Lessor;
 import java.util.List;
@@ -26,12 +28,12 @@ final class ScriptedLessor implements Lessor {
   }
 
   @Override
-  public void keepAlive(LeaseId lease, Executor loop, Callback<KeepAlive> callback) {
+  public void keepAlive(LeaseId lease, Executor loop, Callback<KeepAliveResult> callback) {
     asked.add(new Asked<>(lease, loop, callback));
   }
 
   @Override
-  public void timeToLive(LeaseId lease, Executor loop, Callback<TimeToLive> callback) {
+  public void timeToLive(LeaseId lease, Executor loop, Callback<TimeToLiveResult> callback) {
     asked.add(new Asked<>(lease, loop, callback));
   }
 

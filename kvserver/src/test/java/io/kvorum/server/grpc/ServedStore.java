@@ -33,7 +33,7 @@ import io.kvorum.server.backup.StoreBackups;
 import io.kvorum.server.cluster.Connections;
 import io.kvorum.server.cluster.LeadershipMoves;
 import io.kvorum.server.cluster.Reconfiguration;
-import io.kvorum.server.config.MemberConfig.ReconfigurationChecks;
+import io.kvorum.server.cluster.ReconfigurationChecks;
 import io.kvorum.server.config.RequestSizes;
 import io.kvorum.server.corruption.KeyHashes;
 import io.kvorum.server.grpc.call.AccessControl;

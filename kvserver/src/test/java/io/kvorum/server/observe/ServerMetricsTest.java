@@ -3,8 +3,10 @@ package io.kvorum.server.observe;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.kvorum.lease.KeepAliveResult;
 import io.kvorum.lease.LeaseId;
 import io.kvorum.lease.ListedLease;
+import io.kvorum.lease.TimeToLiveResult;
 import io.kvorum.proto.command.ExpiredLease;
 import io.kvorum.proto.command.LeaseExpiry;
 import io.kvorum.proto.command.LogCommand;
@@ -168,14 +170,16 @@ class ServerMetricsTest {
                 new Lessor() {
                   @Override
                   public void keepAlive(
-                      LeaseId lease, Executor loop, Callback<KeepAlive> callback) {
+                      LeaseId lease, Executor loop, Callback<KeepAliveResult> callback) {
                     callback.answered(
-                        lease.value() == 1 ? new KeepAlive.Renewed(60) : new KeepAlive.Gone());
+                        lease.value() == 1
+                            ? new KeepAliveResult.Renewed(60)
+                            : new KeepAliveResult.NotFound());
                   }
 
                   @Override
                   public void timeToLive(
-                      LeaseId lease, Executor loop, Callback<TimeToLive> callback) {}
+                      LeaseId lease, Executor loop, Callback<TimeToLiveResult> callback) {}
 
                   @Override
                   public void leases(Executor loop, Callback<List<ListedLease>> callback) {}
