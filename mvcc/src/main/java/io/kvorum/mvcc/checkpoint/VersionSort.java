@@ -8,7 +8,6 @@ import java.io.Closeable;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.OutputStream;
-import java.lang.foreign.Arena;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
@@ -39,11 +38,6 @@ final class VersionSort implements Closeable {
 
   private final FileChannel file;
   private final OutputStream out;
-
-  /// The large buffer is outside of the heap. There it would stay as garbage in the old generation,
-  /// and the process would grow with each backup.
-  private final Arena memory = Arena.ofConfined();
-
   private final List<Row> collected = new ArrayList<>();
   private final List<Run> runs = new ArrayList<>();
   private ByteBuffer rows;
@@ -56,8 +50,8 @@ final class VersionSort implements Closeable {
   /// A sorted part of the file.
   private record Run(long from, int count) {}
 
-  /// @param path a file that is created, and deleted by [#close] or the end of the process
-  /// @param memoryBytes for versions. Their order takes up to as much again, on the heap
+  /// @param path a temporary file to create; it is deleted on [#close] or when the process exits
+  /// @param memoryBytes the size of the sort buffer. Its index can take as much heap again
   VersionSort(Path path, int memoryBytes) throws IOException {
     this.file =
         FileChannel.open(
@@ -69,13 +63,13 @@ final class VersionSort implements Closeable {
                 StandardOpenOption.DELETE_ON_CLOSE),
             PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
     this.out = new BufferedOutputStream(LargeFile.output(file), MAX_BUFFER_BYTES);
-    this.rows = memory.allocate(memoryBytes).asByteBuffer();
+    this.rows = ByteBuffer.allocate(memoryBytes);
   }
 
   /// Makes the buffer this large at least. It must be empty.
   private void require(int bytes) {
     if (bytes > rows.capacity()) {
-      rows = memory.allocate(Math.max(bytes, 2L * rows.capacity())).asByteBuffer();
+      rows = ByteBuffer.allocate(bytes);
     }
   }
 
@@ -105,13 +99,8 @@ final class VersionSort implements Closeable {
     }
     collected.sort((one, other) -> compare(one.main(), one.sub(), other.main(), other.sub()));
     runs.add(new Run(fileBytes, collected.size()));
-    byte[] piece = new byte[MIN_BUFFER_BYTES];
     for (Row row : collected) {
-      for (int done = 0; done < row.size(); done += piece.length) {
-        int bytes = Math.min(piece.length, row.size() - done);
-        rows.get(row.start() + done, piece, 0, bytes);
-        out.write(piece, 0, bytes);
-      }
+      out.write(rows.array(), row.start(), row.size());
     }
     fileBytes += rows.position();
     collected.clear();
@@ -197,7 +186,6 @@ final class VersionSort implements Closeable {
 
   @Override
   public void close() throws IOException {
-    memory.close();
     file.close();
   }
 }
