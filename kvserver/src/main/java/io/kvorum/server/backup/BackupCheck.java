@@ -8,9 +8,6 @@ import java.util.zip.CRC32C;
 /// Reads a whole backup, and so finds out whether it can be restored. It needs no more memory for a
 /// large one.
 public final class BackupCheck {
-  /// After so many bytes, the pages that were read leave the resident memory.
-  private static final long RESIDENT_BYTES = 16 << 20;
-
   private final BackupFile file;
   private final long compacted;
   private final ChangeOrder order;
@@ -37,7 +34,6 @@ public final class BackupCheck {
 
   BackupFacts facts() throws DamagedBackup {
     String changes = BackupFile.nameOf(Bucket.KEY);
-    long residentBytes = 0;
     for (String bucket : file.buckets()) {
       hash.update(bucket.getBytes(StandardCharsets.ISO_8859_1));
       BoltRows rows = file.rows(bucket);
@@ -46,11 +42,6 @@ public final class BackupCheck {
         hash.update(rows.value());
         if (bucket.equals(changes)) {
           count(order.take(rows.key(), rows.value()));
-        }
-        residentBytes += rows.key().length + rows.value().length;
-        if (residentBytes > RESIDENT_BYTES) {
-          file.unload();
-          residentBytes = 0;
         }
       }
     }

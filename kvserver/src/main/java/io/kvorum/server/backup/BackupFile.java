@@ -6,7 +6,6 @@ import com.google.protobuf.Parser;
 import com.google.protobuf.UnsafeByteOperations;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.lang.foreign.Arena;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
@@ -32,14 +31,11 @@ public final class BackupFile implements AutoCloseable {
   private static final int PIECE_BYTES = 256 << 10;
   private static final long SMALL_BYTES = 16 << 20; // checked before this costs a thread
 
-  private final Arena memory;
   private final CompletableFuture<Void> digest;
   private final BoltFile database;
   private final SequencedMap<String, byte[]> buckets = new LinkedHashMap<>();
 
-  private BackupFile(Arena memory, CompletableFuture<Void> digest, BoltFile database)
-      throws DamagedBackup {
-    this.memory = memory;
+  private BackupFile(CompletableFuture<Void> digest, BoltFile database) throws DamagedBackup {
     this.digest = digest;
     this.database = database;
     BoltRows names = BoltRows.ofRoot(database);
@@ -60,9 +56,9 @@ public final class BackupFile implements AutoCloseable {
   ///
   /// @throws DamagedBackup if it cannot be used; the messages about the digest are etcd's
   public static BackupFile open(Path path, DigestRule rule) throws IOException {
-    Arena memory = Arena.ofShared();
+    FileChannel file = FileChannel.open(path, StandardOpenOption.READ);
     CompletableFuture<Void> digest = CompletableFuture.completedFuture(null);
-    try (FileChannel file = FileChannel.open(path, StandardOpenOption.READ)) {
+    try {
       boolean hasDigest = file.size() % SECTOR_BYTES == DIGEST_BYTES;
       long bytes = hasDigest ? file.size() - DIGEST_BYTES : file.size();
       if (!hasDigest && rule == DigestRule.DEMANDED) {
@@ -74,10 +70,9 @@ public final class BackupFile implements AutoCloseable {
           join(digest);
         }
       }
-      return new BackupFile(
-          memory, digest, BoltFile.in(file.map(FileChannel.MapMode.READ_ONLY, 0, bytes, memory)));
+      return new BackupFile(digest, BoltFile.in(file, bytes));
     } catch (Throwable failure) {
-      memory.close();
+      file.close();
       join(digest); // a wrong digest explains everything else
       throw failure;
     }
@@ -286,15 +281,9 @@ public final class BackupFile implements AutoCloseable {
     return (1L << Integer.SIZE) | crc.getValue();
   }
 
-  /// Takes the pages that were read so far out of the resident memory of the process. They can
-  /// still be read.
-  void unload() {
-    database.content().unload();
-  }
-
   /// Must be called after the last reader has finished.
   @Override
-  public void close() {
-    memory.close();
+  public void close() throws IOException {
+    database.channel().close();
   }
 }

@@ -1,59 +1,45 @@
 package io.kvorum.server.backup;
 
-import java.lang.foreign.MemorySegment;
-import java.lang.foreign.ValueLayout;
-import java.nio.ByteOrder;
+import java.nio.ByteBuffer;
 
-/// A page of a bbolt database, together with the pages into which it overflows. A small bucket
-/// inside a value has the same form (spec/snapshot-file.md §2).
+/// A bbolt page together with its overflow pages. An inline bucket has the same layout
+/// (spec/snapshot-file.md §2).
 ///
-/// Nothing in it is trusted: a position that leads outside of the page is refused.
+/// Only the start of the page is buffered, because overflow pages can be arbitrarily large; the
+/// rest is read on demand. The contents are untrusted, so every offset is bounds-checked.
 final class BoltPage {
-  private static final ValueLayout.OfShort U16 =
-      ValueLayout.JAVA_SHORT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
-  private static final ValueLayout.OfInt U32 =
-      ValueLayout.JAVA_INT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
-  private static final ValueLayout.OfLong U64 =
-      ValueLayout.JAVA_LONG_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
-
   /// Several copies of a value are on the heap while it is restored. This is also the share of the
   /// heap that a request may take.
   private static final long MOST_VALUE_BYTES =
       Math.min(Runtime.getRuntime().maxMemory() / 8, 1 << 30);
 
-  private final MemorySegment bytes;
+  private final BoltFile file;
   private final long id;
+  private final ByteBuffer buffered;
+  private final long size;
   private final boolean isLeaf;
   private final int count;
 
-  /// @param id the number of the page, or of the page that contains this one
-  BoltPage(MemorySegment bytes, long id) throws DamagedBackup {
-    this.bytes = bytes;
+  /// @param id the page number; for an inline bucket, that of the containing page
+  /// @param buffered the first bytes of the page, little-endian; all of them for an inline bucket
+  /// @param size the size in bytes, including overflow pages
+  BoltPage(BoltFile file, long id, ByteBuffer buffered, long size) throws DamagedBackup {
+    this.file = file;
     this.id = id;
-    if (bytes.byteSize() < BoltFormat.PAGE_HEAD_BYTES) {
+    this.buffered = buffered;
+    this.size = size;
+    if (size < BoltFormat.PAGE_HEAD_BYTES) {
       throw damaged("it ends within its head");
     }
-    int flags = u16(bytes, 8);
+    int flags = Short.toUnsignedInt(buffered.getShort(8));
     this.isLeaf = flags == BoltFormat.LEAF;
-    this.count = u16(bytes, 10);
+    this.count = Short.toUnsignedInt(buffered.getShort(10));
     if (!isLeaf && flags != BoltFormat.BRANCH) {
       throw damaged("it is no part of a tree");
     }
-    if (at(count) > bytes.byteSize()) {
+    if (at(count) > size) {
       throw damaged("it is too short for its " + count + " elements");
     }
-  }
-
-  static int u16(MemorySegment bytes, long at) {
-    return Short.toUnsignedInt(bytes.get(U16, at));
-  }
-
-  static long u32(MemorySegment bytes, long at) {
-    return Integer.toUnsignedLong(bytes.get(U32, at));
-  }
-
-  static long u64(MemorySegment bytes, long at) {
-    return bytes.get(U64, at);
   }
 
   private DamagedBackup damaged(String reason) {
@@ -78,35 +64,49 @@ final class BoltPage {
   }
 
   /// The number of the page to which an element of a branch leads.
-  long child(int element) {
-    return u64(bytes, at(element) + 8);
+  long child(int element) throws DamagedBackup {
+    return u32(at(element) + 8) | (u32(at(element) + 12) << Integer.SIZE);
   }
 
-  boolean isBucket(int element) {
-    return u32(bytes, at(element)) == BoltFormat.BUCKET;
+  boolean isBucket(int element) throws DamagedBackup {
+    return u32(at(element)) == BoltFormat.BUCKET;
   }
 
   /// The key of a row.
   byte[] key(int element) throws DamagedBackup {
     long at = at(element);
-    return copy(at + u32(bytes, at + 4), u32(bytes, at + 8));
+    return copy(at + u32(at + 4), u32(at + 8));
   }
 
   /// The value of a row, which follows its key.
   byte[] value(int element) throws DamagedBackup {
     long at = at(element);
-    return copy(at + u32(bytes, at + 4) + u32(bytes, at + 8), u32(bytes, at + 12));
+    return copy(at + u32(at + 4) + u32(at + 8), u32(at + 12));
   }
 
   private byte[] copy(long from, long length) throws DamagedBackup {
-    if (from + length > bytes.byteSize()) {
+    if (from + length > size) {
       throw damaged("a row ends outside of it");
     }
     if (length > MOST_VALUE_BYTES) {
       throw damaged("a value of " + length + " bytes does not fit into the heap of this process");
     }
+    if (from + length > buffered.limit()) {
+      return readOverflow(from, (int) length).array();
+    }
     byte[] copy = new byte[(int) length];
-    MemorySegment.copy(bytes, ValueLayout.JAVA_BYTE, from, copy, 0, copy.length);
+    buffered.get((int) from, copy);
     return copy;
+  }
+
+  private long u32(long at) throws DamagedBackup {
+    return Integer.toUnsignedLong(
+        at + Integer.BYTES <= buffered.limit()
+            ? buffered.getInt((int) at)
+            : readOverflow(at, Integer.BYTES).getInt());
+  }
+
+  private ByteBuffer readOverflow(long from, int length) throws DamagedBackup {
+    return file.read(id * file.pageBytes() + from, length);
   }
 }

@@ -1,6 +1,7 @@
 package io.kvorum.server.backup;
 
-import java.lang.foreign.MemorySegment;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.BitSet;
@@ -11,6 +12,9 @@ import java.util.Deque;
 /// No page is read twice, so even a damaged tree comes to an end.
 final class BoltRows {
   private static final byte[] NONE = {};
+
+  /// Bounds the pages that a corrupt tree can pin in memory. No real B+tree comes close.
+  private static final int MAX_DEPTH = 64;
 
   private final BoltFile file;
   private final int step;
@@ -48,13 +52,14 @@ final class BoltRows {
   /// @param step 1 for all rows, or `n` for those of every `n`th page
   static BoltRows of(BoltFile file, byte[] bucket, int step) throws DamagedBackup {
     BoltRows rows = new BoltRows(file, step);
-    MemorySegment described = MemorySegment.ofArray(bucket);
     if (bucket.length < BoltFormat.BUCKET_BYTES) {
       throw new DamagedBackup("a bucket is described by only " + bucket.length + " bytes");
     }
-    long root = BoltPage.u64(described, 0);
+    ByteBuffer header = ByteBuffer.wrap(bucket).order(ByteOrder.LITTLE_ENDIAN);
+    long root = header.getLong();
     if (root == 0) {
-      BoltPage only = new BoltPage(described.asSlice(BoltFormat.BUCKET_BYTES), file.root());
+      ByteBuffer inline = header.position(BoltFormat.BUCKET_BYTES).slice().order(header.order());
+      BoltPage only = new BoltPage(file, file.root(), inline, inline.limit());
       if (!only.isLeaf()) {
         throw new DamagedBackup("a bucket inside a value has further pages");
       }
@@ -70,29 +75,28 @@ final class BoltRows {
     if (visited.get(Math.toIntExact(id))) {
       throw new DamagedBackup("page " + id + " is in two places of a tree");
     }
+    if (path.size() == MAX_DEPTH) {
+      throw new DamagedBackup("a tree is deeper than " + MAX_DEPTH + " pages");
+    }
     visited.set(Math.toIntExact(id));
     path.addLast(new Place(page));
   }
 
   /// Moves to the next row. Returns whether there is one.
   boolean next() throws DamagedBackup {
-    try {
-      while (!path.isEmpty()) {
-        Place place = path.getLast();
-        if (place.next == place.page.count()) {
-          path.removeLast();
-          skipAfter(place.page);
-        } else if (place.page.isLeaf()) {
-          take(place.page, place.next++);
-          return true;
-        } else {
-          enter(place.page.child(place.next++));
-        }
+    while (!path.isEmpty()) {
+      Place place = path.getLast();
+      if (place.next == place.page.count()) {
+        path.removeLast();
+        skipAfter(place.page);
+      } else if (place.page.isLeaf()) {
+        take(place.page, place.next++);
+        return true;
+      } else {
+        enter(place.page.child(place.next++));
       }
-      return false;
-    } catch (InternalError e) { // how the JVM reports that a mapped file has lost its end
-      throw new DamagedBackup("the file has become shorter while it was read");
     }
+    return false;
   }
 
   private void skipAfter(BoltPage page) {

@@ -13,8 +13,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledOnOs;
-import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -72,28 +70,16 @@ class BackupCheckTest {
   }
 
   @Test
-  @EnabledOnOs(OS.LINUX)
-  void largeBackup_checked_doesNotStayInTheResidentMemory() throws Exception {
+  void valuesInOverflowPages_checked_areAllRead() throws Exception {
     TestBackup backup = new TestBackup(4096);
-    for (int main = 2; main < 2 + 72; main++) {
-      backup.created(main, "key-" + main, "v".repeat(1 << 20));
+    for (int main = 2; main < 2 + 5; main++) {
+      backup.created(main, "key-" + main, "v".repeat(600_000));
     }
-    Path path = backup.writeTo(directory.resolve("large-backup"));
 
-    try (BackupFile file = BackupFile.open(path, DigestRule.IGNORED)) {
-      assertThat(new BackupCheck(file).facts().keys()).isEqualTo(72);
+    BackupFacts facts =
+        BackupCheck.of(backup.writeTo(directory.resolve("backup")), DigestRule.DEMANDED);
 
-      assertThat(residentKibOf(path)).isLessThan(24 << 10);
-    }
-  }
-
-  private static long residentKibOf(Path mapped) throws IOException {
-    return Files.readAllLines(Path.of("/proc/self/smaps")).stream()
-        .dropWhile(line -> !line.endsWith("/" + mapped.getFileName()))
-        .filter(line -> line.startsWith("Rss:"))
-        .mapToLong(line -> Long.parseLong(line.replaceAll("[^0-9]", "")))
-        .findFirst()
-        .orElseThrow();
+    assertThat(facts.keys()).isEqualTo(5);
   }
 
   @Test
