@@ -34,7 +34,10 @@
   <!-- Every version in one place. What each library is for: docs/decisions/0005-libraries.md -->
   <properties>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
-    <java.release>25</java.release>
+    <!-- The default suits applications that embed the server. Programs and tests use the current JDK. -->
+    <java.release>21</java.release>
+    <program.java.release>25</program.java.release>
+    <test.java.release>${program.java.release}</test.java.release>
     <maven.test.skip>false</maven.test.skip>
     <!-- Without the tests, what only they use would count as unused. -->
     <mdep.analyze.skip>${maven.test.skip}</mdep.analyze.skip>
@@ -336,6 +339,7 @@
           <version>${compiler-plugin.version}</version>
           <configuration>
             <release>${java.release}</release>
+            <testRelease>${test.java.release}</testRelease>
             <parameters>true</parameters>
           </configuration>
         </plugin>

@@ -12,6 +12,7 @@
   <name>Kvorum :: benchmarks</name>
 
   <properties>
+    <java.release>${program.java.release}</java.release>
     <!-- This module is not published. -->
     <maven.install.skip>true</maven.install.skip>
     <maven.deploy.skip>true</maven.deploy.skip>

@@ -11,6 +11,10 @@
   <artifactId>kvorum-cli</artifactId>
   <name>Kvorum :: cli</name>
 
+  <properties>
+    <java.release>${program.java.release}</java.release>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.kvorum</groupId>

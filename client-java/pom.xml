@@ -14,6 +14,7 @@
   <properties>
     <!-- Applications that use the client may run on an older JDK than the server. -->
     <java.release>${client.java.release}</java.release>
+    <test.java.release>${client.java.release}</test.java.release>
   </properties>
 
   <dependencies>

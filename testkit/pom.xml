@@ -15,6 +15,7 @@
   <properties>
     <!-- Any application that can use the client can use the testkit. -->
     <java.release>${client.java.release}</java.release>
+    <test.java.release>${client.java.release}</test.java.release>
   </properties>
 
   <dependencies>
