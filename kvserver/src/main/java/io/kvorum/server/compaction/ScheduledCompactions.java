@@ -5,7 +5,6 @@ import io.kvorum.proto.etcd.CompactionRequest;
 import io.kvorum.server.command.ApplyResult;
 import io.kvorum.server.command.Rejection;
 import io.kvorum.server.command.Requester;
-import io.kvorum.server.config.Words;
 import io.kvorum.server.propose.ProposalFailure;
 import io.kvorum.server.propose.Proposals;
 import java.util.Queue;
@@ -38,7 +37,7 @@ public final class ScheduledCompactions {
     this.proposals = proposals;
   }
 
-  private record Outcome(long revision, boolean compacted, String detail) {}
+  private record Outcome(long revision, boolean compacted, Object detail) {}
 
   /// Proposes a compaction if one is due. Called at most a few times per second.
   public void tick(long nowNanos) {
@@ -72,12 +71,12 @@ public final class ScheduledCompactions {
         new Proposals.Callback() {
           @Override
           public void applied(ApplyResult result) {
-            outcomes.add(new Outcome(revision, isCompacted(result), Words.of(result)));
+            outcomes.add(new Outcome(revision, isCompacted(result), result));
           }
 
           @Override
           public void failed(ProposalFailure failure) {
-            outcomes.add(new Outcome(revision, false, Words.of(failure)));
+            outcomes.add(new Outcome(revision, false, failure));
           }
         });
   }

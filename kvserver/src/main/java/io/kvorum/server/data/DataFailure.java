@@ -1,7 +1,5 @@
 package io.kvorum.server.data;
 
-import io.kvorum.server.config.Words;
-
 /// The data directory cannot be used or created until an operator changes something. The message
 /// says what is wrong and, where it helps, how to change it; the causes say why.
 public final class DataFailure extends Exception {
@@ -10,7 +8,7 @@ public final class DataFailure extends Exception {
   }
 
   public DataFailure(Throwable cause) {
-    super(Words.of(cause), cause);
+    super(cause.getMessage(), cause);
   }
 
   public DataFailure(String message, Throwable cause) {

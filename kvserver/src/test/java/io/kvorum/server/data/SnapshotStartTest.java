@@ -19,10 +19,8 @@ import io.kvorum.raft.SnapshotMarker;
 import io.kvorum.raft.log.LogOptions;
 import io.kvorum.raft.snapshot.SnapshotFolder;
 import io.kvorum.server.apply.ClusterState;
-import io.kvorum.server.config.CommandLine;
-import io.kvorum.server.config.MemberConfig;
-import io.kvorum.server.config.ServerFlags;
-import io.kvorum.server.discovery.Bootstrapper;
+import io.kvorum.server.command.ApiVersion;
+import io.kvorum.server.config.ListenUrl;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -64,22 +62,22 @@ class SnapshotStartTest {
 
   /// Starts a member, looks at its files, and stops it.
   private void start(Look look) throws Exception {
-    MemberFiles files = Bootstrapper.open(config(), LogOptions.defaults(System::nanoTime));
+    Foundation bootstrap =
+        Foundation.ofFounder("n1", Map.of("n1", ListenUrl.listOf("http://10.9.8.7:2380")), "token");
+    MemberFiles files =
+        MemberFiles.open(
+            DataDirectory.open(directory.resolve("data"), Optional.empty(), () -> bootstrap),
+            new MemberFiles.Options(
+                ApiVersion.of("3.7.0").orElseThrow(),
+                32L << 20,
+                LogOptions.defaults(System::nanoTime),
+                Optional.empty()));
     try {
       look.at(files);
     } finally {
       files.recovery().log().close();
       files.close();
     }
-  }
-
-  private MemberConfig config() {
-    CommandLine parsed =
-        ServerFlags.parse(
-            List.of("--data-dir", directory.resolve("data").toString()),
-            Map.of(),
-            () -> Optional.of("10.9.8.7"));
-    return ((CommandLine.Run) parsed).config();
   }
 
   /// Writes a snapshot of another member, which has applied the entries up to `last`, to `place`.
