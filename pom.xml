@@ -23,6 +23,8 @@
     <module>raft</module>
     <module>lease</module>
     <module>client-java</module>
+    <module>replica</module>
+    <module>backup</module>
     <module>kvserver</module>
     <module>cli</module>
     <module>testkit</module>
@@ -132,6 +134,16 @@
       <dependency>
         <groupId>io.kvorum</groupId>
         <artifactId>kvorum-lease</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.kvorum</groupId>
+        <artifactId>kvorum-replica</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.kvorum</groupId>
+        <artifactId>kvorum-backup</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

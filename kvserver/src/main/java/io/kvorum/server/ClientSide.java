@@ -2,7 +2,7 @@ package io.kvorum.server;
 
 import io.kvorum.mvcc.watch.WatchHub;
 import io.kvorum.raft.node.RaftStatus;
-import io.kvorum.server.auth.AuthState;
+import io.kvorum.replica.auth.AuthState;
 import io.kvorum.server.cluster.VersionPage;
 import io.kvorum.server.config.MemberConfig;
 import io.kvorum.server.gateway.Gateway;

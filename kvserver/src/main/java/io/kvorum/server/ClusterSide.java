@@ -1,21 +1,21 @@
 package io.kvorum.server;
 
-import io.kvorum.server.apply.Lessor;
-import io.kvorum.server.apply.LocalLessor;
-import io.kvorum.server.cluster.CallAnswers;
-import io.kvorum.server.cluster.ClusterVersions;
-import io.kvorum.server.cluster.ForwardingLessor;
-import io.kvorum.server.cluster.LeadershipMoves;
-import io.kvorum.server.cluster.PeerAnswer;
-import io.kvorum.server.cluster.PeerHandler;
-import io.kvorum.server.cluster.PeerPoll;
-import io.kvorum.server.cluster.Reconfiguration;
-import io.kvorum.server.command.FeatureLevel;
+import io.kvorum.replica.CallAnswers;
+import io.kvorum.replica.command.FeatureLevel;
+import io.kvorum.replica.lease.ForwardingLessor;
+import io.kvorum.replica.lease.Lessor;
+import io.kvorum.replica.lease.LocalLessor;
+import io.kvorum.replica.maintenance.CorruptAlarm;
+import io.kvorum.replica.maintenance.CorruptionChecks;
+import io.kvorum.replica.maintenance.KeyHashes;
+import io.kvorum.replica.maintenance.PeerHashes;
+import io.kvorum.replica.membership.ClusterVersions;
+import io.kvorum.replica.membership.LeadershipMoves;
+import io.kvorum.replica.membership.Reconfiguration;
+import io.kvorum.replica.peer.PeerAnswer;
+import io.kvorum.replica.peer.PeerHandler;
+import io.kvorum.replica.peer.PeerPoll;
 import io.kvorum.server.config.MemberConfig;
-import io.kvorum.server.corruption.CorruptAlarm;
-import io.kvorum.server.corruption.CorruptionChecks;
-import io.kvorum.server.corruption.KeyHashes;
-import io.kvorum.server.corruption.PeerHashes;
 import java.util.function.LongSupplier;
 
 /// The member's part in running the cluster. It forwards lease requests to the leader, checks

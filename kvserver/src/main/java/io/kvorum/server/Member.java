@@ -2,11 +2,11 @@ package io.kvorum.server;
 
 import io.kvorum.mvcc.watch.WatchHub;
 import io.kvorum.raft.log.LogOptions;
-import io.kvorum.server.config.HeapLimits;
+import io.kvorum.replica.data.DataFailure;
+import io.kvorum.replica.data.MemberFiles;
+import io.kvorum.replica.limits.HeapLimits;
 import io.kvorum.server.config.MemberConfig;
 import io.kvorum.server.config.MemberConfig.Discovery;
-import io.kvorum.server.data.DataFailure;
-import io.kvorum.server.data.MemberFiles;
 import io.kvorum.server.discovery.Bootstrapper;
 import io.kvorum.server.discovery.Promotion;
 import io.kvorum.server.logging.StartupWait;

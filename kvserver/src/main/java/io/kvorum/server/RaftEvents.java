@@ -7,7 +7,7 @@ import io.kvorum.raft.Ready.SnapshotWanted;
 import io.kvorum.raft.SnapshotMarker;
 import io.kvorum.raft.node.RaftListener;
 import io.kvorum.raft.node.RaftStatus;
-import io.kvorum.server.cluster.LeadershipMoves;
+import io.kvorum.replica.membership.LeadershipMoves;
 import io.kvorum.server.observe.ServerMetrics;
 import java.time.Duration;
 import java.util.List;

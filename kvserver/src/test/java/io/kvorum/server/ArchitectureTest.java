@@ -9,17 +9,10 @@ import com.tngtech.archunit.core.importer.ImportOption;
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.server.grpc.MaintenanceService;
 import io.kvorum.server.grpc.call.AccessControl;
-import java.util.HashMap;
-import java.util.HashSet;
-import java.util.Random;
 import org.junit.jupiter.api.Test;
 
 /// Checks the rules of spec/code.md §1, 2.3, 2.5 and 2.7 that class files can show.
 class ArchitectureTest {
-  private static final String[] REPLICATED = {
-    "io.kvorum.server.apply..", "io.kvorum.server.auth..", "io.kvorum.server.command.."
-  };
-
   private static final JavaClasses CLASSES =
       new ClassFileImporter()
           .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
@@ -56,51 +49,6 @@ class ArchitectureTest {
         .should()
         .dependOnClassesThat()
         .resideInAPackage("io.opentelemetry..")
-        .check(CLASSES);
-  }
-
-  /// All members must compute the same state, so this code must not depend on the time or on
-  /// chance.
-  @Test
-  void replicatedParts_compiled_readNoClockAndNoRandomness() {
-    noClasses()
-        .that()
-        .resideInAnyPackage(REPLICATED)
-        .should()
-        .callMethod(System.class, "nanoTime")
-        .orShould()
-        .callMethod(System.class, "currentTimeMillis")
-        .orShould()
-        .callMethod(java.time.Instant.class, "now")
-        .orShould()
-        .dependOnClassesThat()
-        .areAssignableTo(Random.class)
-        .check(CLASSES);
-  }
-
-  @Test
-  void replicatedParts_compiled_holdNothingInUnspecifiedOrder() {
-    noClasses()
-        .that()
-        .resideInAnyPackage(REPLICATED)
-        .should()
-        .dependOnClassesThat()
-        .areAssignableTo(HashSet.class)
-        .orShould()
-        .dependOnClassesThat()
-        .belongToAnyOf(HashMap.class)
-        .check(CLASSES);
-  }
-
-  /// A command must have the same effect whoever sent it, and however it was sent.
-  @Test
-  void replicatedParts_compiled_knowNoTransport() {
-    noClasses()
-        .that()
-        .resideInAnyPackage(REPLICATED)
-        .should()
-        .dependOnClassesThat()
-        .resideInAnyPackage("io.grpc..", "io.kvorum.server.grpc..", "io.kvorum.server.transport..")
         .check(CLASSES);
   }
 

@@ -3,7 +3,7 @@ package io.kvorum.server;
 import static io.kvorum.proto.auth.Permission.Type.READ;
 import static io.kvorum.proto.auth.Permission.Type.READWRITE;
 import static io.kvorum.proto.auth.Permission.Type.WRITE;
-import static io.kvorum.server.auth.AuthRecords.may;
+import static io.kvorum.replica.auth.AuthRecords.may;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -4,11 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.mvcc.StoreOptions;
-import io.kvorum.server.apply.Alarms;
+import io.kvorum.replica.ManualClock;
+import io.kvorum.replica.data.DiskMonitor;
+import io.kvorum.replica.read.AppliedIndex;
+import io.kvorum.replica.read.LinearizableReads;
+import io.kvorum.replica.read.ReadLimits;
+import io.kvorum.replica.state.Alarms;
 import io.kvorum.server.grpc.call.FixedStanding;
-import io.kvorum.server.read.AppliedIndex;
-import io.kvorum.server.read.LinearizableReads;
-import io.kvorum.server.read.ReadLimits;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;

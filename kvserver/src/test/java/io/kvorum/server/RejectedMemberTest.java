@@ -2,13 +2,13 @@ package io.kvorum.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.backup.BackupRestore;
+import io.kvorum.backup.DigestRule;
+import io.kvorum.backup.TestBackup;
 import io.kvorum.raft.log.LogOptions;
-import io.kvorum.server.backup.DigestRule;
-import io.kvorum.server.backup.TestBackup;
+import io.kvorum.replica.data.Foundation;
 import io.kvorum.server.config.InitialCluster;
 import io.kvorum.server.config.MemberConfig.TlsConfig;
-import io.kvorum.server.data.BackupRestore;
-import io.kvorum.server.data.Foundation;
 import io.kvorum.server.tls.TestAuthority;
 import java.io.IOException;
 import java.net.URI;

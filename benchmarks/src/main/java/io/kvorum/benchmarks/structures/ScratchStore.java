@@ -5,7 +5,7 @@ import io.kvorum.mvcc.ApplyBatch;
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.mvcc.StoreOptions;
 import io.kvorum.proto.storage.Member;
-import io.kvorum.server.apply.ClusterState;
+import io.kvorum.replica.state.ClusterState;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

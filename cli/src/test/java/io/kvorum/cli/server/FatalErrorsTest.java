@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kvorum.invariant.InvariantViolation;
 import io.kvorum.mvcc.rocks.StorageFailure;
 import io.kvorum.raft.LogRolledBack;
-import io.kvorum.server.command.ProgramOutdated;
+import io.kvorum.replica.command.ProgramOutdated;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,5 +1,7 @@
 package io.kvorum.server.auth;
 
+import io.kvorum.replica.auth.RequiredAccess;
+
 /// When the callers of a method are judged, once access control is on. Every method that a member
 /// serves needs a row in [#of]; a method without one is refused.
 public enum CallRule {

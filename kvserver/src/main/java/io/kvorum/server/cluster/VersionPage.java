@@ -1,8 +1,8 @@
 package io.kvorum.server.cluster;
 
 import io.kvorum.proto.storage.ClusterVersion;
-import io.kvorum.server.apply.ClusterState;
-import io.kvorum.server.command.FeatureLevel;
+import io.kvorum.replica.command.FeatureLevel;
+import io.kvorum.replica.state.ClusterState;
 import io.kvorum.server.config.MemberConfig;
 import java.util.Optional;
 

@@ -1,7 +1,9 @@
 package io.kvorum.server.config;
 
 import io.kvorum.client.Endpoint;
-import io.kvorum.server.cluster.ReconfigurationChecks;
+import io.kvorum.replica.limits.MemoryShares;
+import io.kvorum.replica.limits.RequestSizes;
+import io.kvorum.replica.membership.ReconfigurationChecks;
 import io.kvorum.server.config.MemberConfig.TlsConfig;
 import java.nio.file.Path;
 import java.time.Duration;

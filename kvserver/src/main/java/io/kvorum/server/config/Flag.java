@@ -1,5 +1,6 @@
 package io.kvorum.server.config;
 
+import io.kvorum.replica.membership.ListenUrl;
 import java.math.BigInteger;
 import java.util.List;
 import java.util.Locale;

@@ -1,5 +1,6 @@
 package io.kvorum.server.config;
 
+import io.kvorum.replica.membership.ListenUrl;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.util.ArrayList;

@@ -1,6 +1,8 @@
 package io.kvorum.server.config;
 
-import io.kvorum.server.cluster.ReconfigurationChecks;
+import io.kvorum.replica.limits.RequestSizes;
+import io.kvorum.replica.membership.ListenUrl;
+import io.kvorum.replica.membership.ReconfigurationChecks;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -1,5 +1,6 @@
 package io.kvorum.server.config;
 
+import io.kvorum.replica.membership.ListenUrl;
 import io.kvorum.server.config.Flag.Policy;
 import io.kvorum.server.config.MemberConfig.TlsConfig;
 import java.math.BigInteger;

@@ -1,5 +1,6 @@
 package io.kvorum.server.config;
 
+import io.kvorum.replica.membership.ListenUrl;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.Optional;

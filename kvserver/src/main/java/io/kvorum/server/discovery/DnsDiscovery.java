@@ -1,9 +1,9 @@
 package io.kvorum.server.discovery;
 
 import io.kvorum.client.SrvRecord;
+import io.kvorum.replica.membership.ListenUrl;
+import io.kvorum.replica.membership.ListenUrl.Scheme;
 import io.kvorum.server.config.InitialCluster;
-import io.kvorum.server.config.ListenUrl;
-import io.kvorum.server.config.ListenUrl.Scheme;
 import io.kvorum.server.config.MemberConfig.Discovery;
 import io.kvorum.server.config.MemberConfig.Identity;
 import io.kvorum.server.config.Words;

@@ -6,7 +6,7 @@ import io.kvorum.client.ClientException;
 import io.kvorum.proto.etcd.MemberListResponse;
 import io.kvorum.proto.storage.Member;
 import io.kvorum.raft.membership.MemberId;
-import io.kvorum.server.cluster.MemberIds;
+import io.kvorum.replica.membership.MemberIds;
 import io.kvorum.server.cluster.RemoteCluster;
 import io.kvorum.server.config.MemberConfig.Discovery;
 import io.kvorum.server.config.MemberConfig.Identity;

@@ -5,7 +5,7 @@ import io.kvorum.client.ClientException;
 import io.kvorum.client.Get;
 import io.kvorum.proto.mvcc.KeyValue;
 import io.kvorum.raft.membership.MemberId;
-import io.kvorum.server.cluster.MemberIds;
+import io.kvorum.replica.membership.MemberIds;
 import io.kvorum.server.config.InitialCluster;
 import io.kvorum.server.config.MemberConfig.Discovery;
 import io.kvorum.server.config.MemberConfig.Identity;

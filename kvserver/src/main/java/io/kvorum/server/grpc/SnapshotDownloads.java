@@ -2,8 +2,8 @@ package io.kvorum.server.grpc;
 
 import io.grpc.Context;
 import io.grpc.stub.ServerCallStreamObserver;
+import io.kvorum.backup.StoreBackups;
 import io.kvorum.proto.etcd.SnapshotResponse;
-import io.kvorum.server.backup.StoreBackups;
 import io.kvorum.server.grpc.call.GrpcErrors;
 import io.kvorum.server.transport.EventLoops;
 import java.util.Set;

@@ -7,11 +7,11 @@ import io.kvorum.proto.etcd.StatusResponse;
 import io.kvorum.proto.storage.ClusterVersion;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.node.RaftStatus;
-import io.kvorum.server.apply.ClusterState;
-import io.kvorum.server.command.ApiVersion;
+import io.kvorum.replica.command.ApiVersion;
+import io.kvorum.replica.maintenance.StorageQuota;
+import io.kvorum.replica.state.ClusterState;
 import io.kvorum.server.grpc.call.MemberStanding;
 import io.kvorum.server.grpc.call.ResponseHeaders;
-import io.kvorum.server.grpc.call.StorageQuota;
 import java.util.Optional;
 import java.util.function.Supplier;
 

@@ -1,6 +1,8 @@
 package io.kvorum.server.observe;
 
 import io.grpc.ServerStreamTracer;
+import io.kvorum.backup.BackupFiles;
+import io.kvorum.backup.ScheduledBackups;
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.mvcc.watch.WatchCounts;
 import io.kvorum.proto.storage.ClusterVersion;
@@ -9,12 +11,10 @@ import io.kvorum.raft.log.LogOptions;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.node.RaftStatus;
 import io.kvorum.raft.snapshot.SnapshotMeter;
+import io.kvorum.replica.apply.ApplyMeter;
+import io.kvorum.replica.auth.AuthState;
+import io.kvorum.replica.state.ClusterState;
 import io.kvorum.server.admission.ClientBudget;
-import io.kvorum.server.apply.ApplyMeter;
-import io.kvorum.server.apply.ClusterState;
-import io.kvorum.server.auth.AuthState;
-import io.kvorum.server.backup.BackupFiles;
-import io.kvorum.server.backup.ScheduledBackups;
 import io.kvorum.server.config.FeatureGates;
 import io.kvorum.server.config.MemberConfig.Observation;
 import io.kvorum.server.grpc.call.CallMeters;

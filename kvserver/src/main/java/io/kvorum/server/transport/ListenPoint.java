@@ -4,7 +4,7 @@ import io.grpc.ServerInterceptor;
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.ServerStreamTracer;
-import io.kvorum.server.config.ListenUrl;
+import io.kvorum.replica.membership.ListenUrl;
 import io.kvorum.server.config.MemberConfig;
 import io.netty.channel.unix.DomainSocketAddress;
 import java.io.IOException;

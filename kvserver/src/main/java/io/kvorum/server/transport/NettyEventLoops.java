@@ -1,8 +1,8 @@
 package io.kvorum.server.transport;
 
 import io.kvorum.invariant.Invariant;
+import io.kvorum.replica.membership.ListenUrl;
 import io.kvorum.server.admission.FairExecutor;
-import io.kvorum.server.config.ListenUrl;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.IoEventLoop;
 import io.netty.channel.IoHandlerFactory;

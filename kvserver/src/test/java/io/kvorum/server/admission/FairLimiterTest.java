@@ -2,7 +2,7 @@ package io.kvorum.server.admission;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.server.ManualClock;
+import io.kvorum.replica.ManualClock;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

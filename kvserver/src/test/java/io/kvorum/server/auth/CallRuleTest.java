@@ -8,6 +8,7 @@ import io.grpc.reflection.v1.ServerReflectionRequest;
 import io.kvorum.proto.election.CampaignRequest;
 import io.kvorum.proto.etcd.RangeRequest;
 import io.kvorum.proto.lock.LockRequest;
+import io.kvorum.replica.auth.RequiredAccess;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;

@@ -3,7 +3,7 @@ package io.kvorum.server.auth;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.kvorum.server.command.Requester;
+import io.kvorum.replica.command.Requester;
 import io.kvorum.server.config.MemberConfig.TokenKind;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

@@ -7,6 +7,7 @@ import static io.kvorum.server.config.ParsedFlags.warnings;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.management.OperatingSystemMXBean;
+import io.kvorum.replica.limits.RequestSizes;
 import io.kvorum.server.config.MemberConfig.TokenKind;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Path;

@@ -2,6 +2,7 @@ package io.kvorum.server.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.replica.membership.ListenUrl;
 import java.io.IOException;
 import java.net.BindException;
 import java.net.InetAddress;

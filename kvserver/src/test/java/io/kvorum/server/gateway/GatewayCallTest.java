@@ -10,7 +10,7 @@ import io.kvorum.proto.etcd.PutResponse;
 import io.kvorum.proto.etcd.WatchGrpc;
 import io.kvorum.proto.etcd.WatchRequest;
 import io.kvorum.proto.etcd.WatchResponse;
-import io.kvorum.server.config.ListenUrl;
+import io.kvorum.replica.membership.ListenUrl;
 import io.kvorum.server.config.MemberConfig;
 import io.kvorum.server.transport.ClientPort;
 import io.kvorum.server.transport.ListenPoint;

@@ -4,7 +4,7 @@ import io.kvorum.mvcc.RangeResult;
 import io.kvorum.mvcc.ReadTxn;
 import io.kvorum.proto.etcd.RangeRequest;
 import io.kvorum.proto.etcd.RangeResponse;
-import io.kvorum.server.command.ApiRanges;
+import io.kvorum.replica.kv.ApiRanges;
 
 /// The expected answers to range requests, taken directly from the store.
 final class Answers {

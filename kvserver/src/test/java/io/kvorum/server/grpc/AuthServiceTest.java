@@ -1,8 +1,8 @@
 package io.kvorum.server.grpc;
 
 import static io.kvorum.proto.auth.Permission.Type.READ;
-import static io.kvorum.server.auth.AuthRecords.REVISION;
-import static io.kvorum.server.auth.AuthRecords.may;
+import static io.kvorum.replica.auth.AuthRecords.REVISION;
+import static io.kvorum.replica.auth.AuthRecords.may;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -22,12 +22,12 @@ import io.kvorum.proto.etcd.AuthUserGetRequest;
 import io.kvorum.proto.etcd.AuthUserListRequest;
 import io.kvorum.proto.etcd.AuthenticateRequest;
 import io.kvorum.proto.etcd.AuthenticateResponse;
-import io.kvorum.server.auth.AuthRecords;
-import io.kvorum.server.auth.Passwords;
-import io.kvorum.server.auth.SimpleTokens;
-import io.kvorum.server.command.ApplyResult;
-import io.kvorum.server.command.AuthRefusal;
-import io.kvorum.server.command.Rejection;
+import io.kvorum.replica.auth.AuthRecords;
+import io.kvorum.replica.auth.Passwords;
+import io.kvorum.replica.auth.SimpleTokens;
+import io.kvorum.replica.command.ApplyResult;
+import io.kvorum.replica.command.AuthRefusal;
+import io.kvorum.replica.command.Rejection;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Base64;

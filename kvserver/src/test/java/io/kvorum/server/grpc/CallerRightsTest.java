@@ -2,8 +2,8 @@ package io.kvorum.server.grpc;
 
 import static io.kvorum.proto.auth.Permission.Type.READ;
 import static io.kvorum.proto.auth.Permission.Type.READWRITE;
-import static io.kvorum.server.auth.AuthRecords.may;
-import static io.kvorum.server.grpc.call.TxnRequests.bytes;
+import static io.kvorum.replica.auth.AuthRecords.may;
+import static io.kvorum.replica.kv.TxnRequests.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -32,8 +32,8 @@ import io.kvorum.proto.etcd.RangeRequest;
 import io.kvorum.proto.etcd.RequestOp;
 import io.kvorum.proto.etcd.StatusRequest;
 import io.kvorum.proto.etcd.TxnRequest;
-import io.kvorum.server.auth.AuthRecords;
-import io.kvorum.server.command.Requester;
+import io.kvorum.replica.auth.AuthRecords;
+import io.kvorum.replica.command.Requester;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;

@@ -1,8 +1,8 @@
 package io.kvorum.server.grpc;
 
-import static io.kvorum.server.grpc.call.TxnRequests.bytes;
-import static io.kvorum.server.grpc.call.TxnRequests.nest;
-import static io.kvorum.server.grpc.call.TxnRequests.put;
+import static io.kvorum.replica.kv.TxnRequests.bytes;
+import static io.kvorum.replica.kv.TxnRequests.nest;
+import static io.kvorum.replica.kv.TxnRequests.put;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;

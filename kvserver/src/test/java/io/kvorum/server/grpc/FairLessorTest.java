@@ -3,9 +3,9 @@ package io.kvorum.server.grpc;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.lease.LeaseId;
-import io.kvorum.server.LeaseOutcomes;
-import io.kvorum.server.ManualClock;
-import io.kvorum.server.ManualLoop;
+import io.kvorum.replica.LeaseOutcomes;
+import io.kvorum.replica.ManualClock;
+import io.kvorum.replica.ManualLoop;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 

@@ -1,6 +1,6 @@
 package io.kvorum.server.grpc;
 
-import static io.kvorum.server.grpc.call.TxnRequests.bytes;
+import static io.kvorum.replica.kv.TxnRequests.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -23,12 +23,12 @@ import io.kvorum.proto.etcd.PutResponse;
 import io.kvorum.proto.etcd.RangeRequest;
 import io.kvorum.proto.etcd.RangeResponse;
 import io.kvorum.proto.etcd.ResponseHeader;
-import io.kvorum.server.command.ApplyResult;
-import io.kvorum.server.command.Rejection;
-import io.kvorum.server.command.Rejection.RevisionBounds;
-import io.kvorum.server.propose.ProposalFailure;
-import io.kvorum.server.propose.Proposals;
-import io.kvorum.server.read.ReadFailure;
+import io.kvorum.replica.command.ApplyResult;
+import io.kvorum.replica.command.Rejection;
+import io.kvorum.replica.command.Rejection.RevisionBounds;
+import io.kvorum.replica.proposal.ProposalFailure;
+import io.kvorum.replica.proposal.Proposals;
+import io.kvorum.replica.read.ReadFailure;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;

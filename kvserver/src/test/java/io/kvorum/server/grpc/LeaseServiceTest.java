@@ -1,6 +1,6 @@
 package io.kvorum.server.grpc;
 
-import static io.kvorum.server.grpc.call.TxnRequests.bytes;
+import static io.kvorum.replica.kv.TxnRequests.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -24,9 +24,9 @@ import io.kvorum.proto.etcd.LeaseRevokeResponse;
 import io.kvorum.proto.etcd.LeaseStatus;
 import io.kvorum.proto.etcd.LeaseTimeToLiveRequest;
 import io.kvorum.proto.etcd.LeaseTimeToLiveResponse;
-import io.kvorum.server.apply.LeaseFailure;
-import io.kvorum.server.auth.AuthRecords;
-import io.kvorum.server.command.Rejection;
+import io.kvorum.replica.auth.AuthRecords;
+import io.kvorum.replica.command.Rejection;
+import io.kvorum.replica.lease.LeaseFailure;
 import io.kvorum.server.grpc.ScriptedLessor.Asked;
 import java.nio.file.Path;
 import java.util.List;

@@ -27,7 +27,7 @@ import io.kvorum.proto.etcd.MemberListRequest;
 import io.kvorum.proto.etcd.MemberListResponse;
 import io.kvorum.proto.etcd.StatusRequest;
 import io.kvorum.proto.etcd.StatusResponse;
-import io.kvorum.server.read.ReadFailure;
+import io.kvorum.replica.read.ReadFailure;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;

@@ -10,7 +10,7 @@ import io.kvorum.proto.etcd.RangeRequest.SortOrder;
 import io.kvorum.proto.etcd.RangeRequest.SortTarget;
 import io.kvorum.proto.etcd.RangeResponse;
 import io.kvorum.proto.etcd.RangeStreamResponse;
-import io.kvorum.server.grpc.call.TxnRequests;
+import io.kvorum.replica.kv.TxnRequests;
 import io.kvorum.server.grpc.range.PairBuffers;
 import java.nio.file.Path;
 import java.util.ArrayList;

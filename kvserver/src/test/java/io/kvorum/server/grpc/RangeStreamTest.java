@@ -1,8 +1,8 @@
 package io.kvorum.server.grpc;
 
 import static io.kvorum.proto.auth.Permission.Type.READ;
-import static io.kvorum.server.auth.AuthRecords.may;
-import static io.kvorum.server.grpc.call.TxnRequests.bytes;
+import static io.kvorum.replica.auth.AuthRecords.may;
+import static io.kvorum.replica.kv.TxnRequests.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -17,9 +17,9 @@ import io.kvorum.proto.etcd.RangeRequest;
 import io.kvorum.proto.etcd.RangeRequest.SortOrder;
 import io.kvorum.proto.etcd.RangeResponse;
 import io.kvorum.proto.etcd.RangeStreamResponse;
-import io.kvorum.server.auth.AuthRecords;
-import io.kvorum.server.grpc.call.TxnRequests;
-import io.kvorum.server.read.ReadFailure;
+import io.kvorum.replica.auth.AuthRecords;
+import io.kvorum.replica.kv.TxnRequests;
+import io.kvorum.replica.read.ReadFailure;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;

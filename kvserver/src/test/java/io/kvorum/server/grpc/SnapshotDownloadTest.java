@@ -11,7 +11,7 @@ import io.kvorum.proto.etcd.MaintenanceGrpc;
 import io.kvorum.proto.etcd.SnapshotRequest;
 import io.kvorum.proto.etcd.SnapshotResponse;
 import io.kvorum.proto.storage.Member;
-import io.kvorum.server.apply.ClusterState;
+import io.kvorum.replica.state.ClusterState;
 import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.time.Duration;

@@ -1,9 +1,9 @@
 package io.kvorum.server.grpc;
 
-import static io.kvorum.server.grpc.call.TxnRequests.bytes;
-import static io.kvorum.server.grpc.call.TxnRequests.nested;
-import static io.kvorum.server.grpc.call.TxnRequests.put;
-import static io.kvorum.server.grpc.call.TxnRequests.range;
+import static io.kvorum.replica.kv.TxnRequests.bytes;
+import static io.kvorum.replica.kv.TxnRequests.nested;
+import static io.kvorum.replica.kv.TxnRequests.put;
+import static io.kvorum.replica.kv.TxnRequests.range;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 
@@ -19,8 +19,8 @@ import io.kvorum.proto.etcd.RequestOp;
 import io.kvorum.proto.etcd.ResponseHeader;
 import io.kvorum.proto.etcd.TxnRequest;
 import io.kvorum.proto.etcd.TxnResponse;
-import io.kvorum.server.grpc.call.TxnRequests;
-import io.kvorum.server.read.ReadFailure;
+import io.kvorum.replica.kv.TxnRequests;
+import io.kvorum.replica.read.ReadFailure;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;

@@ -2,7 +2,7 @@ package io.kvorum.server.observe;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.server.config.ListenUrl;
+import io.kvorum.replica.membership.ListenUrl;
 import io.kvorum.server.config.MemberConfig;
 import io.kvorum.server.gateway.Gateway;
 import io.kvorum.server.transport.ClientPort;

@@ -20,7 +20,7 @@ import io.kvorum.proto.etcd.PutResponse;
 import io.kvorum.proto.etcd.WatchGrpc;
 import io.kvorum.proto.etcd.WatchRequest;
 import io.kvorum.proto.etcd.WatchResponse;
-import io.kvorum.server.config.ListenUrl;
+import io.kvorum.replica.membership.ListenUrl;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.epoll.EpollDomainSocketChannel;
 import io.netty.channel.epoll.EpollIoHandler;

@@ -2,7 +2,7 @@ package io.kvorum.server.transport;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.server.ManualClock;
+import io.kvorum.replica.ManualClock;
 import io.kvorum.server.admission.ClientBudget;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;

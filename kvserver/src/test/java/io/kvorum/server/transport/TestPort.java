@@ -11,7 +11,7 @@ import io.kvorum.proto.etcd.ResponseHeader;
 import io.kvorum.proto.etcd.WatchGrpc;
 import io.kvorum.proto.etcd.WatchRequest;
 import io.kvorum.proto.etcd.WatchResponse;
-import io.kvorum.server.config.ListenUrl;
+import io.kvorum.replica.membership.ListenUrl;
 import io.kvorum.server.config.MemberConfig;
 import io.kvorum.server.tls.Tls;
 import java.io.IOException;

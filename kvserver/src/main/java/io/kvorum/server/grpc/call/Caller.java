@@ -6,6 +6,7 @@ import io.grpc.Contexts;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
+import io.kvorum.replica.auth.UserProof;
 import io.kvorum.server.transport.ClientPort;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;

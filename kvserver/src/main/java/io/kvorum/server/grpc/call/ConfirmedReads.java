@@ -2,10 +2,10 @@ package io.kvorum.server.grpc.call;
 
 import io.grpc.Context;
 import io.grpc.Status;
+import io.kvorum.replica.read.LinearizableReads;
+import io.kvorum.replica.read.LinearizableReads.Need;
+import io.kvorum.replica.read.ReadFailure;
 import io.kvorum.server.admission.CallAccount;
-import io.kvorum.server.read.LinearizableReads;
-import io.kvorum.server.read.LinearizableReads.Need;
-import io.kvorum.server.read.ReadFailure;
 import io.kvorum.server.transport.EventLoops;
 import java.util.function.Consumer;
 

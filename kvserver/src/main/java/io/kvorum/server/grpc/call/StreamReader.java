@@ -1,10 +1,11 @@
 package io.kvorum.server.grpc.call;
 
 import io.kvorum.mvcc.KeyRange;
-import io.kvorum.server.auth.AuthState;
-import io.kvorum.server.auth.RequiredAccess;
-import io.kvorum.server.command.AuthRefusal;
-import io.kvorum.server.command.Requester;
+import io.kvorum.replica.auth.AuthState;
+import io.kvorum.replica.auth.RequiredAccess;
+import io.kvorum.replica.auth.UserProof;
+import io.kvorum.replica.command.AuthRefusal;
+import io.kvorum.replica.command.Requester;
 import java.util.Optional;
 
 /// The client of a stream, who may read for hours. He has to prove only once who he is: his token

@@ -3,7 +3,7 @@ package io.kvorum.server.grpc.range;
 import com.google.protobuf.CodedOutputStream;
 import io.kvorum.invariant.Invariant;
 import io.kvorum.mvcc.KeyValue;
-import io.kvorum.server.command.PairEncoding;
+import io.kvorum.replica.kv.PairEncoding;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;

@@ -7,7 +7,7 @@ import io.grpc.Drainable;
 import io.grpc.KnownLength;
 import io.kvorum.invariant.Invariant;
 import io.kvorum.mvcc.KeyValue;
-import io.kvorum.server.command.PairEncoding;
+import io.kvorum.replica.kv.PairEncoding;
 import io.kvorum.server.transport.CallStream;
 import java.io.IOException;
 import java.io.InputStream;

@@ -9,7 +9,7 @@ import io.kvorum.mvcc.ReadPoint;
 import io.kvorum.mvcc.ReadTxn;
 import io.kvorum.mvcc.SortOrder;
 import io.kvorum.mvcc.SortTarget;
-import io.kvorum.server.command.PairEncoding;
+import io.kvorum.replica.kv.PairEncoding;
 import io.kvorum.server.grpc.call.ReadBudget.Size;
 import io.kvorum.server.grpc.range.LargeAnswer.Part;
 import java.util.List;

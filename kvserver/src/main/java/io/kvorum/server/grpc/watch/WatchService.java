@@ -9,7 +9,7 @@ import io.grpc.ServiceDescriptor;
 import io.kvorum.mvcc.watch.WatchHub;
 import io.kvorum.proto.etcd.WatchGrpc;
 import io.kvorum.proto.etcd.WatchRequest;
-import io.kvorum.server.auth.AuthState;
+import io.kvorum.replica.auth.AuthState;
 import io.kvorum.server.config.MemberConfig;
 import io.kvorum.server.grpc.call.AccessControl;
 import io.kvorum.server.grpc.call.ReadBudget;

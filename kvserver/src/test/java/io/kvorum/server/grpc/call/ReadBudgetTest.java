@@ -2,7 +2,7 @@ package io.kvorum.server.grpc.call;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.server.ManualClock;
+import io.kvorum.replica.ManualClock;
 import io.kvorum.server.admission.CallAccount;
 import io.kvorum.server.admission.ClientBudget;
 import io.kvorum.server.admission.ConnectionAccount;

@@ -2,11 +2,11 @@ package io.kvorum.server.grpc.call;
 
 import com.google.protobuf.MessageLite;
 import io.kvorum.proto.command.LogCommand;
-import io.kvorum.server.command.ApplyResult;
-import io.kvorum.server.command.Rejection;
-import io.kvorum.server.command.Requester;
-import io.kvorum.server.propose.ProposalFailure;
-import io.kvorum.server.propose.Proposals;
+import io.kvorum.replica.command.ApplyResult;
+import io.kvorum.replica.command.Rejection;
+import io.kvorum.replica.command.Requester;
+import io.kvorum.replica.proposal.ProposalFailure;
+import io.kvorum.replica.proposal.Proposals;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;

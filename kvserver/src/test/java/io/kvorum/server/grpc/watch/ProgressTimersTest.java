@@ -2,7 +2,7 @@ package io.kvorum.server.grpc.watch;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.server.ManualLoop;
+import io.kvorum.replica.ManualLoop;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

@@ -15,7 +15,7 @@ import io.kvorum.proto.etcd.WatchCreateRequest;
 import io.kvorum.proto.etcd.WatchResponse;
 import io.kvorum.proto.mvcc.Event;
 import io.kvorum.proto.mvcc.KeyValue;
-import io.kvorum.server.auth.AuthRecords;
+import io.kvorum.replica.auth.AuthRecords;
 import io.kvorum.server.transport.PortFailure;
 import java.nio.file.Path;
 import java.time.Duration;

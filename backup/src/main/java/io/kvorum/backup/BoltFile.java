@@ -1,0 +1,114 @@
+package io.kvorum.backup;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.channels.FileChannel;
+import org.jspecify.annotations.Nullable;
+
+/// A bbolt database of any origin, as its newest valid meta page describes it
+/// (spec/snapshot-file.md §2).
+///
+/// @param root the page with the names of all buckets
+/// @param pages how many pages there are; some of them may be free
+record BoltFile(FileChannel channel, int pageBytes, long root, long pages) {
+  private static final int META_BYTES = 80;
+  private static final int SMALLEST_PAGE_BYTES = 1 << 10;
+  private static final int LARGEST_PAGE_BYTES = 1 << 24;
+  private static final int MAX_BUFFERED_PAGE_BYTES = 64 << 10;
+  private static final long FIRST_PAGE = 2; // behind the meta pages
+
+  /// The JDK copies each read through a direct buffer of the same size, which the thread retains.
+  private static final int MAX_READ_BYTES = 256 << 10;
+
+  /// The fields of a meta page that are needed.
+  private record Meta(int pageBytes, long root, long pages, long transaction) {}
+
+  /// @throws DamagedBackup if there is no valid meta page, or if pages are missing
+  static BoltFile in(FileChannel channel, long size) throws DamagedBackup {
+    Meta newest = newestMeta(channel, size);
+    if (newest == null) {
+      throw new DamagedBackup("the file is no backup, or its beginning is damaged");
+    }
+    long present = size / newest.pageBytes();
+    if (Long.compareUnsigned(newest.pages(), present) > 0) {
+      throw new DamagedBackup(
+          "the file is cut: it has only %d of %s pages"
+              .formatted(present, Long.toUnsignedString(newest.pages())));
+    }
+    return new BoltFile(channel, newest.pageBytes(), newest.root(), newest.pages());
+  }
+
+  /// Finds the valid meta page with the larger transaction. The size of a page is only known from a
+  /// valid one, so the second is searched wherever it can be.
+  private static @Nullable Meta newestMeta(FileChannel channel, long size) throws DamagedBackup {
+    Meta newest = meta(channel, size, 0);
+    for (int at = SMALLEST_PAGE_BYTES; at <= LARGEST_PAGE_BYTES; at *= 2) {
+      Meta second = meta(channel, size, at);
+      if (second != null
+          && second.pageBytes() == at
+          && (newest == null
+              || (newest.pageBytes() == at && newest.transaction() < second.transaction()))) {
+        newest = second;
+      }
+    }
+    return newest;
+  }
+
+  private static @Nullable Meta meta(FileChannel channel, long size, long at) throws DamagedBackup {
+    if (at + META_BYTES > size) {
+      return null;
+    }
+    ByteBuffer meta =
+        read(channel, at + BoltFormat.PAGE_HEAD_BYTES, META_BYTES - BoltFormat.PAGE_HEAD_BYTES);
+    byte[] checked = new byte[BoltFormat.CHECKED_META_BYTES];
+    meta.get(0, checked);
+    int pageBytes = meta.getInt(8);
+    boolean isValid =
+        meta.getInt(0) == BoltFormat.MAGIC
+            && meta.getInt(4) == BoltFormat.VERSION
+            && meta.getLong(BoltFormat.CHECKED_META_BYTES)
+                == BoltFormat.fnv1a(checked, 0, checked.length)
+            && pageBytes >= SMALLEST_PAGE_BYTES
+            && pageBytes <= LARGEST_PAGE_BYTES;
+    return isValid
+        ? new Meta(pageBytes, meta.getLong(16), meta.getLong(40), meta.getLong(48))
+        : null;
+  }
+
+  /// The page with this number, which must be a part of a tree.
+  BoltPage page(long id) throws DamagedBackup {
+    if (id < FIRST_PAGE || id >= pages) {
+      throw new DamagedBackup("there is no page " + Long.toUnsignedString(id));
+    }
+    ByteBuffer start = read(id * pageBytes, Math.min(pageBytes, MAX_BUFFERED_PAGE_BYTES));
+    long overflow = Integer.toUnsignedLong(start.getInt(12));
+    if (start.getLong(0) != id || overflow >= pages - id) {
+      throw new DamagedBackup("page " + id + " is damaged: its head is wrong");
+    }
+    return new BoltPage(this, id, start, (overflow + 1) * pageBytes);
+  }
+
+  /// Reads `length` bytes at `position` into a new little-endian heap buffer.
+  ByteBuffer read(long position, int length) throws DamagedBackup {
+    return read(channel, position, length);
+  }
+
+  private static ByteBuffer read(FileChannel channel, long position, int length)
+      throws DamagedBackup {
+    ByteBuffer bytes = ByteBuffer.allocate(length).order(ByteOrder.LITTLE_ENDIAN);
+    while (bytes.position() < length) {
+      bytes.limit(Math.min(length, bytes.position() + MAX_READ_BYTES));
+      int count;
+      try {
+        count = channel.read(bytes, position + bytes.position());
+      } catch (IOException e) {
+        throw new DamagedBackup("cannot read the file: " + e);
+      }
+      if (count < 0) {
+        throw new DamagedBackup("the file has become shorter while it was read");
+      }
+    }
+    return bytes.flip();
+  }
+}

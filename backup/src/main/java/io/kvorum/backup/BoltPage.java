@@ -1,0 +1,112 @@
+package io.kvorum.backup;
+
+import java.nio.ByteBuffer;
+
+/// A bbolt page together with its overflow pages. An inline bucket has the same layout
+/// (spec/snapshot-file.md §2).
+///
+/// Only the start of the page is buffered, because overflow pages can be arbitrarily large; the
+/// rest is read on demand. The contents are untrusted, so every offset is bounds-checked.
+final class BoltPage {
+  /// Several copies of a value are on the heap while it is restored. This is also the share of the
+  /// heap that a request may take.
+  private static final long MOST_VALUE_BYTES =
+      Math.min(Runtime.getRuntime().maxMemory() / 8, 1 << 30);
+
+  private final BoltFile file;
+  private final long id;
+  private final ByteBuffer buffered;
+  private final long size;
+  private final boolean isLeaf;
+  private final int count;
+
+  /// @param id the page number; for an inline bucket, that of the containing page
+  /// @param buffered the first bytes of the page, little-endian; all of them for an inline bucket
+  /// @param size the size in bytes, including overflow pages
+  BoltPage(BoltFile file, long id, ByteBuffer buffered, long size) throws DamagedBackup {
+    this.file = file;
+    this.id = id;
+    this.buffered = buffered;
+    this.size = size;
+    if (size < BoltFormat.PAGE_HEAD_BYTES) {
+      throw damaged("it ends within its head");
+    }
+    int flags = Short.toUnsignedInt(buffered.getShort(8));
+    this.isLeaf = flags == BoltFormat.LEAF;
+    this.count = Short.toUnsignedInt(buffered.getShort(10));
+    if (!isLeaf && flags != BoltFormat.BRANCH) {
+      throw damaged("it is no part of a tree");
+    }
+    if (at(count) > size) {
+      throw damaged("it is too short for its " + count + " elements");
+    }
+  }
+
+  private DamagedBackup damaged(String reason) {
+    return new DamagedBackup("page " + id + " is damaged: " + reason);
+  }
+
+  private static long at(int element) {
+    return BoltFormat.PAGE_HEAD_BYTES + (long) element * BoltFormat.ELEMENT_BYTES;
+  }
+
+  long id() {
+    return id;
+  }
+
+  /// Whether the elements are rows. Otherwise, each leads to a further page.
+  boolean isLeaf() {
+    return isLeaf;
+  }
+
+  int count() {
+    return count;
+  }
+
+  /// The number of the page to which an element of a branch leads.
+  long child(int element) throws DamagedBackup {
+    return u32(at(element) + 8) | (u32(at(element) + 12) << Integer.SIZE);
+  }
+
+  boolean isBucket(int element) throws DamagedBackup {
+    return u32(at(element)) == BoltFormat.BUCKET;
+  }
+
+  /// The key of a row.
+  byte[] key(int element) throws DamagedBackup {
+    long at = at(element);
+    return copy(at + u32(at + 4), u32(at + 8));
+  }
+
+  /// The value of a row, which follows its key.
+  byte[] value(int element) throws DamagedBackup {
+    long at = at(element);
+    return copy(at + u32(at + 4) + u32(at + 8), u32(at + 12));
+  }
+
+  private byte[] copy(long from, long length) throws DamagedBackup {
+    if (from + length > size) {
+      throw damaged("a row ends outside of it");
+    }
+    if (length > MOST_VALUE_BYTES) {
+      throw damaged("a value of " + length + " bytes does not fit into the heap of this process");
+    }
+    if (from + length > buffered.limit()) {
+      return readOverflow(from, (int) length).array();
+    }
+    byte[] copy = new byte[(int) length];
+    buffered.get((int) from, copy);
+    return copy;
+  }
+
+  private long u32(long at) throws DamagedBackup {
+    return Integer.toUnsignedLong(
+        at + Integer.BYTES <= buffered.limit()
+            ? buffered.getInt((int) at)
+            : readOverflow(at, Integer.BYTES).getInt());
+  }
+
+  private ByteBuffer readOverflow(long from, int length) throws DamagedBackup {
+    return file.read(id * file.pageBytes() + from, length);
+  }
+}

@@ -1,0 +1,33 @@
+package io.kvorum.backup;
+
+import io.kvorum.mvcc.Revision;
+
+/// Decodes the rows of the bucket `key`, and checks that no change after the compacted revision is
+/// missing: main revisions must follow each other, and sub revisions from 0.
+final class ChangeOrder {
+  private final long compacted;
+  private Revision last;
+
+  /// @param compacted the compacted revision of the file; −1 for none
+  ChangeOrder(long compacted) {
+    this.compacted = compacted;
+    this.last = new Revision(Math.max(compacted, 1), Integer.MAX_VALUE);
+  }
+
+  /// Takes the next row.
+  StoredChange take(byte[] row, byte[] value) throws DamagedBackup {
+    StoredChange change = StoredChange.of(row, value);
+    Revision at = change.at();
+    if (at.main() > compacted) {
+      boolean continues = at.main() == last.main() && at.sub() == last.sub() + 1;
+      boolean begins = at.main() == last.main() + 1 && at.sub() == 0;
+      if ((!continues && !begins) || change.isFiller()) {
+        throw new DamagedBackup(
+            "changes are missing or damaged between the revisions %d and %d"
+                .formatted(last.main(), at.main()));
+      }
+      last = at;
+    }
+    return change;
+  }
+}

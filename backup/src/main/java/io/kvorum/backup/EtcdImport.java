@@ -1,0 +1,211 @@
+package io.kvorum.backup;
+
+import io.kvorum.mvcc.rocks.StorageFailure;
+import io.kvorum.mvcc.rocks.StoreUnusable;
+import io.kvorum.raft.log.LogOptions;
+import io.kvorum.raft.log.PrivateFiles;
+import io.kvorum.replica.data.DataDirectory;
+import io.kvorum.replica.data.DataFailure;
+import io.kvorum.replica.data.Foundation;
+import io.kvorum.replica.data.StoreIdentity;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.channels.Channels;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// Converts a data directory that `etcdutl snapshot restore` has created, and refuses every other
+/// directory of etcd's (decision 45). After a crash, the next start resumes at the same step:
+///
+/// 1. etcd's `snap` is moved to `member/importing`, and then its log, wherever that is.
+/// 2. Kvorum's files are created from them. They count only once the identity file says so.
+/// 3. `importing` is renamed to `etcd-original`, which is never read again.
+///
+/// Everything stays inside `member`, which may be a mount point, and which is all that recovery
+/// scripts delete before they restore again.
+public final class EtcdImport {
+  private static final Logger log = LoggerFactory.getLogger(EtcdImport.class);
+
+  static final String IN_PROGRESS = "importing";
+  static final String ORIGINAL = "etcd-original";
+
+  private static final String SNAP = "snap";
+  private static final String DATABASE = SNAP + "/db";
+  private static final String WAL = "wal";
+
+  private final Path dataDirectory;
+  private final Path member;
+  private final Path source;
+  private final Optional<Path> logDirectory;
+
+  private EtcdImport(Path dataDirectory, Optional<Path> logDirectory) {
+    this.dataDirectory = dataDirectory;
+    this.member = dataDirectory.resolve(DataDirectory.MEMBER);
+    this.source = member.resolve(IN_PROGRESS);
+    this.logDirectory = logDirectory;
+  }
+
+  /// Converts a data directory that etcdutl has restored. Does nothing for any other directory.
+  ///
+  /// @param logDirectory the directory of the Raft log, if it is outside the data directory
+  /// @throws DataFailure if the directory is etcd's and cannot be converted
+  public static void convertIfPresent(
+      Path dataDirectory, Optional<Path> logDirectory, LogOptions logOptions) throws DataFailure {
+    try {
+      new EtcdImport(dataDirectory, logDirectory).run(logOptions);
+    } catch (IOException e) {
+      throw DataDirectory.unusable(dataDirectory, e);
+    } catch (StoreUnusable | StorageFailure e) {
+      throw new DataFailure(e);
+    }
+  }
+
+  private void run(LogOptions logOptions) throws IOException, DataFailure {
+    if (isEtcds()) {
+      setAside();
+    }
+    if (!isInProgress()) {
+      return;
+    }
+    moveLog(wal());
+    try (DataDirectory directory =
+        DataDirectory.open(dataDirectory, logDirectory, this::readFoundation)) {
+      Optional<Foundation> foundation = directory.foundation();
+      if (foundation.isPresent()) {
+        log.atInfo().log("importing a data directory that etcdutl has restored");
+        try (BackupFile backup = BackupFile.open(source.resolve(DATABASE), DigestRule.IGNORED)) {
+          BackupRestore.fill(directory, foundation.get(), backup, 0, ignored -> {});
+        }
+        BackupRestore.createLog(directory, foundation.get(), logOptions);
+      }
+      keepOriginal();
+    }
+  }
+
+  private boolean isInProgress() {
+    return Files.isDirectory(source.resolve(SNAP));
+  }
+
+  /// Files of etcd do not count next to Kvorum's: an etcd that is started on them by mistake leaves
+  /// an empty `snap/db` behind (decision 41).
+  private boolean isEtcds() throws IOException {
+    if (Files.exists(member.resolve(StoreIdentity.FILE_NAME))
+        || Files.exists(member.resolve("db"))
+        || isInProgress()) {
+      return false;
+    }
+    return Files.exists(member.resolve(DATABASE))
+        || !etcdLogs(member.resolve(WAL)).isEmpty()
+        || !etcdLogs(wal()).isEmpty();
+  }
+
+  private Path wal() {
+    return logDirectory.orElse(member.resolve(WAL));
+  }
+
+  private static List<Path> etcdLogs(Path directory) throws IOException {
+    if (!Files.isDirectory(directory)) {
+      return List.of();
+    }
+    try (Stream<Path> entries = Files.list(directory)) {
+      return entries
+          .filter(path -> path.toString().endsWith(".wal"))
+          .filter(path -> !path.endsWith(DataDirectory.ETCD_GUARD))
+          .toList();
+    }
+  }
+
+  private void setAside() throws IOException, DataFailure {
+    Path file = wal().resolve(EtcdRestoreLog.FILE_NAME);
+    List<Path> logs = etcdLogs(wal());
+    if (logs.isEmpty()) {
+      throw refusal("there is no log in " + wal() + " (is --wal-dir right?)");
+    }
+    if (!Files.exists(member.resolve(DATABASE))) {
+      throw refusal(member.resolve(DATABASE) + " is missing");
+    }
+    try (FileChannel channel = FileChannel.open(logs.getFirst(), StandardOpenOption.READ)) {
+      DataDirectory.lockShared(channel, logs.getFirst()); // a running etcd has locked its log
+      if (!logs.equals(List.of(file))
+          || hasSecondLog()
+          || EtcdRestoreLog.read(Channels.newInputStream(channel)).isEmpty()) {
+        throw refusal("etcd has run on it, so its log may hold writes that its database lacks");
+      }
+      BackupCheck.of(member.resolve(DATABASE), DigestRule.IGNORED);
+      PrivateFiles.createDirectories(source);
+      DataDirectory.syncDirectory(member);
+      Files.move(member.resolve(SNAP), source.resolve(SNAP), StandardCopyOption.ATOMIC_MOVE);
+      DataDirectory.syncDirectory(source);
+      DataDirectory.syncDirectory(member);
+    }
+  }
+
+  /// Whether etcd has a log in the default place, although `--wal-dir` names another directory.
+  private boolean hasSecondLog() throws IOException {
+    Path usual = member.resolve(WAL);
+    return !etcdLogs(usual).isEmpty() && !Files.isSameFile(usual, wal());
+  }
+
+  private DataFailure refusal(String reason) {
+    return new DataFailure(
+        "data directory "
+            + dataDirectory
+            + " belongs to etcd and cannot be imported: "
+            + reason
+            + ". To migrate, start etcd on it, run 'etcdctl snapshot save', and then 'kvorum"
+            + " snapshot restore' into an empty directory; or copy the running etcd with 'kvorum"
+            + " mirror'. If only member/snap/db is left, restore that file with --skip-hash-check");
+  }
+
+  /// Moves etcd's log out of the log directory, which may be on another file system.
+  private void moveLog(Path directory) throws IOException {
+    Path file = directory.resolve(EtcdRestoreLog.FILE_NAME);
+    if (!Files.exists(file)) {
+      return;
+    }
+    Path target = source.resolve(WAL);
+    PrivateFiles.createDirectories(target);
+    Path copy =
+        Files.copy(
+            file, target.resolve(EtcdRestoreLog.FILE_NAME), StandardCopyOption.REPLACE_EXISTING);
+    try (FileChannel channel = FileChannel.open(copy, StandardOpenOption.WRITE)) {
+      channel.force(true);
+    }
+    DataDirectory.syncDirectory(target);
+    DataDirectory.syncDirectory(source);
+    for (String preallocated : List.of("0.tmp", "1.tmp")) {
+      Files.deleteIfExists(directory.resolve(preallocated));
+    }
+    Files.delete(file);
+    DataDirectory.syncDirectory(directory);
+  }
+
+  private Foundation readFoundation() throws DataFailure {
+    Path file = source.resolve(WAL).resolve(EtcdRestoreLog.FILE_NAME);
+    try (InputStream in = Files.newInputStream(file)) {
+      return EtcdRestoreLog.read(in).orElseThrow(() -> refusal(file + " has changed"));
+    } catch (IOException e) {
+      throw DataDirectory.unusable(dataDirectory, e);
+    }
+  }
+
+  private void keepOriginal() throws IOException {
+    Path original = member.resolve(ORIGINAL);
+    for (int number = 2; Files.exists(original); number++) {
+      original = member.resolve(ORIGINAL + "." + number);
+    }
+    Files.move(source, original, StandardCopyOption.ATOMIC_MOVE);
+    DataDirectory.syncDirectory(member);
+    log.atInfo()
+        .addKeyValue("original", original)
+        .log("imported etcd's data directory; the original is no longer needed");
+  }
+}

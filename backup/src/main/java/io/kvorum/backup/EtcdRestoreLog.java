@@ -1,0 +1,132 @@
+package io.kvorum.backup;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.UnknownFieldSet;
+import io.kvorum.proto.storage.Member;
+import io.kvorum.raft.membership.MemberId;
+import io.kvorum.replica.data.Foundation;
+import io.kvorum.replica.membership.MemberListJson;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.zip.CRC32C;
+
+/// Recognizes the write-ahead log that `etcdutl snapshot restore` creates (decision 45).
+///
+/// Each record is a protobuf message (1: type, 2: CRC32C of all data so far, 3: data) after a
+/// little-endian header of 8 bytes: 56 bits of length, then 3 bits of padding length. A restore
+/// writes these records, followed by zeros:
+///
+/// | type | data |
+/// |---|---|
+/// | CRC | none |
+/// | metadata | 1: member id, 2: cluster id |
+/// | snapshot | empty |
+/// | entry, one per member | 4: a configuration change, whose field 4 is the member in JSON |
+/// | state | term, vote and commit index |
+/// | snapshot | of those entries |
+///
+/// etcd appends a record before it votes or accepts a write, so a log that it has used is longer.
+final class EtcdRestoreLog {
+  static final String FILE_NAME = "0000000000000000-0000000000000000.wal";
+
+  private static final long METADATA = 1;
+  private static final long ENTRY = 2;
+  private static final long STATE = 3;
+  private static final long CRC = 4;
+  private static final long SNAPSHOT = 5;
+
+  /// Far more than a restore writes for any real cluster.
+  private static final int MAX_BYTES = 1 << 20;
+
+  private EtcdRestoreLog() {}
+
+  private record WalRecord(long type, ByteString data) {}
+
+  /// Returns the ids and the members of the restored cluster; empty for any other log.
+  static Optional<Foundation> read(InputStream file) throws IOException {
+    ByteBuffer bytes = ByteBuffer.wrap(file.readNBytes(MAX_BYTES)).order(ByteOrder.LITTLE_ENDIAN);
+    try {
+      return foundationOf(records(bytes));
+    } catch (InvalidProtocolBufferException damaged) {
+      return Optional.empty();
+    }
+  }
+
+  /// Returns all records; none if one is damaged, or if anything but zeros follows them.
+  private static List<WalRecord> records(ByteBuffer bytes) throws InvalidProtocolBufferException {
+    List<WalRecord> records = new ArrayList<>();
+    CRC32C crc = new CRC32C();
+    while (bytes.remaining() >= Long.BYTES) {
+      long header = bytes.getLong();
+      if (header == 0) {
+        int rest = bytes.remaining();
+        return bytes.equals(ByteBuffer.allocate(rest)) ? records : List.of();
+      }
+      long length = header & ((1L << 56) - 1);
+      int padding = (int) (header >>> 56) & 7;
+      if (length + padding > bytes.remaining()) {
+        return List.of();
+      }
+      UnknownFieldSet fields = UnknownFieldSet.parseFrom(ByteString.copyFrom(bytes, (int) length));
+      bytes.position(bytes.position() + padding);
+      ByteString data = bytesOf(fields, 3);
+      crc.update(data.asReadOnlyByteBuffer());
+      if (numberOf(fields, 2) != crc.getValue()) {
+        return List.of();
+      }
+      records.add(new WalRecord(numberOf(fields, 1), data));
+    }
+    // A copy of the file may lack the preallocated zeros.
+    return bytes.hasRemaining() || bytes.limit() == MAX_BYTES ? List.of() : records;
+  }
+
+  private static Optional<Foundation> foundationOf(List<WalRecord> records) throws IOException {
+    List<WalRecord> entries = records.stream().filter(each -> each.type() == ENTRY).toList();
+    List<Long> expected = new ArrayList<>(List.of(CRC, METADATA, SNAPSHOT));
+    entries.forEach(entry -> expected.add(ENTRY));
+    expected.addAll(List.of(STATE, SNAPSHOT));
+    if (!records.stream().map(WalRecord::type).toList().equals(expected)) {
+      return Optional.empty();
+    }
+    List<Member> members = new ArrayList<>();
+    for (WalRecord entry : entries) {
+      UnknownFieldSet fields = UnknownFieldSet.parseFrom(entry.data());
+      if (numberOf(fields, 1) != 1 || numberOf(fields, 2) != 1) {
+        return Optional.empty(); // not a configuration change of term 1
+      }
+      ByteString json = bytesOf(UnknownFieldSet.parseFrom(bytesOf(fields, 4)), 4);
+      for (Member member : MemberListJson.read("[" + json.toStringUtf8() + "]")) {
+        // Exactly what Foundation.ofFounder has, so that both tools can restore the same cluster.
+        members.add(
+            Member.newBuilder()
+                .setId(member.getId())
+                .addAllPeerUrls(member.getPeerUrlsList())
+                .build());
+      }
+    }
+    UnknownFieldSet metadata = UnknownFieldSet.parseFrom(records.get(1).data());
+    long self = numberOf(metadata, 1);
+    if (members.stream().noneMatch(member -> member.getId() == self)) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        new Foundation(
+            numberOf(metadata, 2), new MemberId(self), members, Foundation.Kind.FOUNDER));
+  }
+
+  private static long numberOf(UnknownFieldSet fields, int field) {
+    List<Long> values = fields.getField(field).getVarintList();
+    return values.isEmpty() ? 0 : values.getLast();
+  }
+
+  private static ByteString bytesOf(UnknownFieldSet fields, int field) {
+    List<ByteString> values = fields.getField(field).getLengthDelimitedList();
+    return values.isEmpty() ? ByteString.EMPTY : values.getLast();
+  }
+}

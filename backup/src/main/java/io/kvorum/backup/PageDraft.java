@@ -1,0 +1,113 @@
+package io.kvorum.backup;
+
+import com.google.protobuf.ByteString;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.util.Arrays;
+
+/// One page of a tree that is being filled (spec/snapshot-file.md §2). It is used again for the
+/// next page of the same level. Used by one thread.
+final class PageDraft {
+  private static final byte[] PADDING = new byte[BoltFormat.PAGE_BYTES];
+
+  private final int kind;
+  private final ByteBuffer head = littleEndian(BoltFormat.PAGE_HEAD_BYTES);
+  private final ByteBuffer elements = littleEndian(BoltFormat.PAGE_BYTES);
+
+  /// Keys and values, in the order of the elements.
+  private byte[] data = new byte[BoltFormat.PAGE_BYTES];
+
+  private int dataBytes;
+  private int firstKeyBytes;
+
+  /// @param kind [BoltFormat#LEAF] or [BoltFormat#BRANCH]
+  PageDraft(int kind) {
+    this.kind = kind;
+  }
+
+  static ByteBuffer littleEndian(int bytes) {
+    return ByteBuffer.allocate(bytes).order(ByteOrder.LITTLE_ENDIAN);
+  }
+
+  private int count() {
+    return elements.position() / BoltFormat.ELEMENT_BYTES;
+  }
+
+  /// Whether an element with this much data may be added. Two always may: they then make the page
+  /// larger.
+  boolean hasRoomFor(int bytes) {
+    int size =
+        BoltFormat.PAGE_HEAD_BYTES
+            + elements.position()
+            + BoltFormat.ELEMENT_BYTES
+            + dataBytes
+            + bytes;
+    return count() < 2 || size <= BoltFormat.PAGE_BYTES;
+  }
+
+  /// Adds an element of a leaf.
+  ///
+  /// @param flags [BoltFormat#BUCKET] or 0
+  void addRow(int flags, ByteString key, ByteString value) {
+    elements.putInt(flags).putInt(dataBytes).putInt(key.size()).putInt(value.size());
+    addKey(key);
+    add(value);
+  }
+
+  /// Adds an element of a branch.
+  ///
+  /// @param key the first key below `page`
+  void addPage(ByteString key, long page) {
+    elements.putInt(dataBytes).putInt(key.size()).putLong(page);
+    addKey(key);
+  }
+
+  private void addKey(ByteString key) {
+    if (dataBytes == 0) {
+      firstKeyBytes = key.size();
+    }
+    add(key);
+  }
+
+  private void add(ByteString bytes) {
+    if (bytes.size() > data.length - dataBytes) {
+      data = Arrays.copyOf(data, 2 * (dataBytes + bytes.size()));
+    }
+    bytes.copyTo(data, dataBytes);
+    dataBytes += bytes.size();
+  }
+
+  ByteString firstKey() {
+    return ByteString.copyFrom(data, 0, firstKeyBytes);
+  }
+
+  /// Writes the page, and empties the draft. Returns how many pages of the file it takes.
+  ///
+  /// @param id its place in the file
+  @SuppressWarnings("ByteBufferBackingArray") // both have arrays from their beginning
+  int writeTo(OutputStream out, long id) throws IOException {
+    int bytes = BoltFormat.PAGE_HEAD_BYTES + elements.position() + dataBytes;
+    int pages = Math.ceilDiv(bytes, BoltFormat.PAGE_BYTES);
+    head.clear().putLong(id).putShort((short) kind).putShort((short) count()).putInt(pages - 1);
+    pointAtData();
+    out.write(head.array());
+    out.write(elements.array(), 0, elements.position());
+    out.write(data, 0, dataBytes);
+    out.write(PADDING, 0, pages * BoltFormat.PAGE_BYTES - bytes);
+    elements.clear();
+    dataBytes = 0;
+    return pages;
+  }
+
+  /// The position of each element's data is counted from the start of the data until now. In the
+  /// file it is counted from the start of the element.
+  private void pointAtData() {
+    int field = kind == BoltFormat.LEAF ? Integer.BYTES : 0;
+    for (int start = 0; start < elements.position(); start += BoltFormat.ELEMENT_BYTES) {
+      int position = elements.getInt(start + field) + elements.position() - start;
+      elements.putInt(start + field, position);
+    }
+  }
+}

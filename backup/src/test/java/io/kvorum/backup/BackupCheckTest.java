@@ -1,0 +1,151 @@
+package io.kvorum.backup;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.protobuf.ByteString;
+import io.kvorum.proto.mvcc.KeyValue;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.SplittableRandom;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/// Reads files that are built as spec/snapshot-file.md says, whole and damaged.
+class BackupCheckTest {
+  private static final int DIGEST_BYTES = 32;
+
+  @TempDir private Path directory;
+
+  private Path write(byte[] bytes) throws IOException {
+    return Files.write(directory.resolve("backup"), bytes);
+  }
+
+  /// A backup with several levels of pages, and a value that is longer than a page.
+  private static TestBackup large(int pageBytes) {
+    TestBackup backup = new TestBackup(pageBytes);
+    for (int main = 2; main <= 300; main++) {
+      backup.created(main, "key-" + main, "v".repeat(main == 150 ? 40_000 : main % 50));
+    }
+    return backup;
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1024, 4096, 16384, 65536})
+  void backupOfManyPages_checked_hasAllRows(int pageBytes) throws Exception {
+    Path file = directory.resolve("backup");
+    large(pageBytes).put("meta", "storageVersion", ascii("3.7.0")).writeTo(file);
+
+    BackupFacts facts = BackupCheck.of(file, DigestRule.DEMANDED);
+
+    assertThat(facts.revision()).isEqualTo(300);
+    assertThat(facts.keys()).isEqualTo(299);
+    assertThat(facts.version()).isEqualTo("3.7.0");
+    assertThat(facts.bytes()).isEqualTo(Files.size(file) - DIGEST_BYTES);
+  }
+
+  private static byte[] ascii(String text) {
+    return text.getBytes(StandardCharsets.US_ASCII);
+  }
+
+  @Test
+  void deletesAndNewVersions_checked_countOnlyLiveKeys() throws Exception {
+    TestBackup backup =
+        new TestBackup(4096).compacted(5).created(4, "old", "1").created(6, "new", "1");
+    KeyValue.Builder gone = KeyValue.newBuilder().setKey(ByteString.copyFromUtf8("gone"));
+    backup.change(5, 0, true, gone.build());
+    backup.change(7, 0, true, gone.setKey(ByteString.copyFromUtf8("old")).build());
+
+    BackupFacts facts =
+        BackupCheck.of(backup.writeTo(directory.resolve("backup")), DigestRule.DEMANDED);
+
+    assertThat(facts.keys()).isEqualTo(1);
+    assertThat(facts.revision()).isEqualTo(7);
+  }
+
+  @Test
+  void valuesInOverflowPages_checked_areAllRead() throws Exception {
+    TestBackup backup = new TestBackup(4096);
+    for (int main = 2; main < 2 + 5; main++) {
+      backup.created(main, "key-" + main, "v".repeat(600_000));
+    }
+
+    BackupFacts facts =
+        BackupCheck.of(backup.writeTo(directory.resolve("backup")), DigestRule.DEMANDED);
+
+    assertThat(facts.keys()).isEqualTo(5);
+  }
+
+  @Test
+  void missingChange_checked_isRefusedWithItsPlace() throws Exception {
+    TestBackup backup = new TestBackup(4096).created(2, "a", "").created(4, "b", "");
+
+    assertThatThrownBy(
+            () -> BackupCheck.of(backup.writeTo(directory.resolve("backup")), DigestRule.DEMANDED))
+        .isInstanceOf(DamagedBackup.class)
+        .hasMessage("changes are missing or damaged between the revisions 2 and 4");
+  }
+
+  @Test
+  void oneValidMetaPage_checked_isEnough() throws Exception {
+    byte[] database = large(4096).database();
+    for (int meta = 0; meta < 2; meta++) {
+      byte[] damaged = database.clone();
+      damaged[4096 * meta + 40]++;
+
+      assertThat(BackupCheck.of(write(damaged), DigestRule.IGNORED).revision()).isEqualTo(300);
+    }
+  }
+
+  @Test
+  void fileWithoutDigest_checked_isRefusedUnlessTheDigestMayBeMissing() throws Exception {
+    Path file = write(large(4096).database());
+
+    assertThatThrownBy(() -> BackupCheck.of(file, DigestRule.DEMANDED))
+        .hasMessage("snapshot missing hash but --skip-hash-check=false");
+    assertThat(BackupCheck.of(file, DigestRule.CHECKED_IF_PRESENT).revision()).isEqualTo(300);
+  }
+
+  @Test
+  void treeWithACircle_checked_ends() throws Exception {
+    byte[] database = large(4096).database();
+    for (int page = 2; page < database.length / 4096; page++) {
+      ByteBuffer bytes = ByteBuffer.wrap(database).order(ByteOrder.LITTLE_ENDIAN);
+      if (bytes.getLong(4096 * page) == page && bytes.getShort(4096 * page + 8) == 1) {
+        bytes.putLong(4096 * page + 16 + 8, page);
+      }
+    }
+
+    assertThatThrownBy(() -> BackupCheck.of(write(database), DigestRule.IGNORED))
+        .isInstanceOf(DamagedBackup.class)
+        .hasMessageContaining("is in two places of a tree");
+  }
+
+  /// With its digest, no damaged file is accepted. Without it, a file is read to its end or
+  /// refused, and nothing else happens.
+  @Test
+  void fileDamagedAnywhere_checked_isRefused() throws Exception {
+    byte[] whole = large(1024).compacted(20).bytes();
+    long seed = Long.getLong("kvorum.seed", 21);
+    SplittableRandom random = new SplittableRandom(seed);
+    int accepted = 0;
+    for (int i = 0; i < 1000; i++) {
+      Path file = write(Damages.damage(whole, random));
+      assertThatThrownBy(() -> BackupCheck.of(file, DigestRule.DEMANDED))
+          .as("damage %d with seed %d", i, seed)
+          .isInstanceOf(DamagedBackup.class);
+      try {
+        accepted += BackupCheck.of(file, DigestRule.IGNORED).keys() >= 0 ? 1 : 0;
+      } catch (DamagedBackup refused) {
+        assertThat(refused).message().isNotBlank();
+      }
+    }
+    assertThat(accepted).isLessThan(1000);
+  }
+}

@@ -1,0 +1,75 @@
+package io.kvorum.backup;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import io.kvorum.backup.ReadBack.Row;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import org.junit.jupiter.api.Test;
+
+class BoltWriterTest {
+
+  /// Rows with ascending keys, and values of up to `maxBytes`.
+  private static List<Row> rows(int count, int maxBytes, long seed) {
+    Random random = new Random(seed);
+    List<Row> rows = new ArrayList<>();
+    for (int i = 0; i < count; i++) {
+      byte[] value = new byte[random.nextInt(maxBytes + 1)];
+      random.nextBytes(value);
+      byte[] key = ByteBuffer.allocate(Integer.BYTES + i % 30).putInt(i).array();
+      rows.add(new Row(ByteString.copyFrom(key), ByteString.copyFrom(value)));
+    }
+    return rows;
+  }
+
+  private Map<String, List<Row>> writtenAndRead(Map<Bucket, List<Row>> content) throws IOException {
+    ByteString.Output pages = ByteString.newOutput();
+    BoltWriter writer = new BoltWriter(pages);
+    for (Bucket bucket : Bucket.values()) {
+      for (Row row : content.getOrDefault(bucket, List.of())) {
+        writer.put(row.key(), row.value());
+      }
+      writer.end(bucket);
+    }
+    BoltWriter.Head head = writer.end();
+    ByteString file = head.metaPages().concat(pages.toByteString());
+    assertThat(head.fileBytes()).isEqualTo(file.size());
+    return ReadBack.of(file.toByteArray());
+  }
+
+  @Test
+  void bucketsOfAllShapes_written_areReadAsTheyWere() throws Exception {
+    Map<Bucket, List<Row>> content = new EnumMap<>(Bucket.class);
+    content.put(Bucket.ALARM, rows(1, 10, 1));
+    content.put(Bucket.AUTH_USERS, rows(200, 100, 2)); // a few leaves
+    content.put(Bucket.KEY, rows(60_000, 60, 3)); // three levels
+    content.put(Bucket.LEASE, rows(500, 0, 4)); // as many elements as a page can have
+    content.put(Bucket.META, rows(40, 40_000, 5)); // larger than pages
+
+    Map<String, List<Row>> read = writtenAndRead(content);
+
+    assertThat(read.keySet())
+        .containsExactly(
+            "alarm",
+            "auth",
+            "authRoles",
+            "authUsers",
+            "cluster",
+            "key",
+            "lease",
+            "members",
+            "members_removed",
+            "meta");
+    for (Bucket bucket : Bucket.values()) {
+      String name = new String(bucket.key(), StandardCharsets.US_ASCII);
+      assertThat(read.get(name)).as(name).isEqualTo(content.getOrDefault(bucket, List.of()));
+    }
+  }
+}

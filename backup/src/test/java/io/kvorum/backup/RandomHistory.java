@@ -1,0 +1,96 @@
+package io.kvorum.backup;
+
+import com.google.protobuf.ByteString;
+import io.kvorum.proto.mvcc.KeyValue;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.Objects;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+
+/// A random history of a few keys, with the state after each revision, and the backup that a store
+/// with this history would have.
+public final class RandomHistory {
+  private record Row(long main, long sub, boolean isDelete, KeyValue pair) {}
+
+  private final SplittableRandom random;
+  private final List<Row> rows = new ArrayList<>();
+  private final NavigableMap<Long, NavigableMap<String, KeyValue>> states = new TreeMap<>();
+  private final long compacted;
+
+  /// @param revisions how many changes there are; about a third of them is compacted
+  public RandomHistory(long seed, int revisions) {
+    this.random = new SplittableRandom(seed);
+    NavigableMap<String, KeyValue> state = new TreeMap<>();
+    states.put(1L, state);
+    for (long main = 2; main <= revisions; main++) {
+      state = new TreeMap<>(state);
+      Set<String> changed = new HashSet<>();
+      int count = random.nextInt(5) == 0 ? 3 : 1;
+      for (int sub = 0; sub < count; sub++) {
+        String key = "k" + random.nextInt(40);
+        while (!changed.add(key)) {
+          key = "k" + random.nextInt(40);
+        }
+        rows.add(change(main, sub, key, state));
+      }
+      states.put(main, state);
+    }
+    this.compacted = revisions < 10 ? -1 : random.nextLong(2, revisions / 2);
+  }
+
+  private Row change(long main, long sub, String key, NavigableMap<String, KeyValue> state) {
+    KeyValue before = state.get(key);
+    KeyValue.Builder pair = KeyValue.newBuilder().setKey(ByteString.copyFromUtf8(key));
+    if (before != null && random.nextInt(3) == 0) {
+      state.remove(key);
+      return new Row(main, sub, true, pair.build());
+    }
+    KeyValue next =
+        pair.setValue(ByteString.copyFromUtf8("v".repeat(random.nextInt(200)) + main))
+            .setCreateRevision(before == null ? main : before.getCreateRevision())
+            .setModRevision(main)
+            .setVersion(before == null ? 1 : before.getVersion() + 1)
+            .setLease(random.nextInt(4) == 0 ? 7 : 0)
+            .build();
+    state.put(key, next);
+    return new Row(main, sub, false, next);
+  }
+
+  public long compacted() {
+    return compacted;
+  }
+
+  public long head() {
+    return states.lastKey();
+  }
+
+  private NavigableMap<String, KeyValue> stateAt(long revision) {
+    return Objects.requireNonNull(states.get(revision));
+  }
+
+  /// The pairs at a revision in the order of their keys.
+  public List<KeyValue> at(long revision) {
+    return List.copyOf(stateAt(revision).values());
+  }
+
+  /// The backup. Of the compacted part, it has what is still alive and the events of the compacted
+  /// revision; and of some keys older versions, as a compaction leaves them that was interrupted.
+  public TestBackup backup() {
+    TestBackup backup = new TestBackup(4096);
+    if (compacted > 0) {
+      backup.put("meta", "scheduledCompactRev", TestBackup.revision(compacted, 0, false));
+    }
+    for (Row row : rows) {
+      String key = row.pair().getKey().toStringUtf8();
+      boolean isKept = row.main() >= compacted || row.pair().equals(stateAt(compacted).get(key));
+      if (isKept || key.endsWith("3")) {
+        backup.change(row.main(), row.sub(), row.isDelete(), row.pair());
+      }
+    }
+    return backup;
+  }
+}

@@ -1,0 +1,217 @@
+package io.kvorum.backup;
+
+import com.google.protobuf.ByteString;
+import io.kvorum.proto.mvcc.KeyValue;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+
+/// Builds backups for tests as spec/snapshot-file.md describes them. It shares no code with the
+/// reader and the real writer, and keeps everything in memory.
+@SuppressWarnings({
+  "NullAway",
+  "ByteBufferBackingArray"
+}) // all maps have the keys that are asked for
+public final class TestBackup {
+  private static final List<String> BUCKETS =
+      List.of(
+          "alarm",
+          "auth",
+          "authRoles",
+          "authUsers",
+          "cluster",
+          "key",
+          "lease",
+          "members",
+          "members_removed",
+          "meta");
+  private static final int HEAD_BYTES = 16;
+
+  private final int pageBytes;
+  private final NavigableMap<String, NavigableMap<byte[], byte[]>> buckets = new TreeMap<>();
+  private final List<byte[]> pages = new ArrayList<>(); // with their further pages
+  private long pageCount;
+
+  /// @param pageBytes the size of a page, a power of two
+  public TestBackup(int pageBytes) {
+    this.pageBytes = pageBytes;
+    BUCKETS.forEach(name -> buckets.put(name, new TreeMap<>(Arrays::compareUnsigned)));
+  }
+
+  public TestBackup put(String bucket, byte[] key, byte[] value) {
+    buckets.get(bucket).put(key, value);
+    return this;
+  }
+
+  public TestBackup put(String bucket, String key, byte[] value) {
+    return put(bucket, key.getBytes(StandardCharsets.UTF_8), value);
+  }
+
+  /// Adds a put or a delete to the history.
+  public TestBackup change(long main, long sub, boolean isDelete, KeyValue pair) {
+    return put("key", revision(main, sub, isDelete), pair.toByteArray());
+  }
+
+  /// Adds a put of a new key.
+  public TestBackup created(long main, String key, String value) {
+    return change(
+        main,
+        0,
+        false,
+        KeyValue.newBuilder()
+            .setKey(ByteString.copyFromUtf8(key))
+            .setValue(ByteString.copyFromUtf8(value))
+            .setCreateRevision(main)
+            .setModRevision(main)
+            .setVersion(1)
+            .build());
+  }
+
+  public TestBackup compacted(long revision) {
+    return put("meta", "finishedCompactRev", revision(revision, 0, false));
+  }
+
+  static byte[] revision(long main, long sub, boolean isDelete) {
+    ByteBuffer bytes = ByteBuffer.allocate(isDelete ? 18 : 17);
+    bytes.putLong(main).put((byte) '_').putLong(sub);
+    if (isDelete) {
+      bytes.put((byte) 't');
+    }
+    return bytes.array();
+  }
+
+  /// Writes the file with its digest.
+  public Path writeTo(Path file) throws IOException {
+    return Files.write(file, bytes());
+  }
+
+  /// The file with its digest.
+  public byte[] bytes() {
+    byte[] database = database();
+    byte[] all = Arrays.copyOf(database, database.length + 32);
+    try {
+      System.arraycopy(
+          MessageDigest.getInstance("SHA-256").digest(database), 0, all, database.length, 32);
+    } catch (NoSuchAlgorithmException e) {
+      throw new IllegalStateException(e);
+    }
+    return all;
+  }
+
+  /// The file without the digest.
+  public byte[] database() {
+    pages.clear();
+    pageCount = 2; // the meta pages
+    NavigableMap<byte[], byte[]> roots = new TreeMap<>(Arrays::compareUnsigned);
+    buckets.forEach(
+        (name, rows) ->
+            roots.put(
+                name.getBytes(StandardCharsets.US_ASCII), little(16).putLong(tree(rows)).array()));
+    long root = leaves(roots, 1).getFirst().page();
+    ByteArrayOutputStream file = new ByteArrayOutputStream();
+    try {
+      file.write(meta(0, root));
+      file.write(meta(1, root));
+      for (byte[] page : pages) {
+        file.write(page);
+      }
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    return file.toByteArray();
+  }
+
+  private static ByteBuffer little(int bytes) {
+    return ByteBuffer.allocate(bytes).order(ByteOrder.LITTLE_ENDIAN);
+  }
+
+  private byte[] meta(int transaction, long root) {
+    ByteBuffer page = little(pageBytes);
+    page.putLong(transaction).putShort((short) 4).putShort((short) 0).putInt(0);
+    page.putInt(0xED0CDAED).putInt(2).putInt(pageBytes).putInt(0);
+    page.putLong(root).putLong(0).putLong(-1).putLong(pageCount).putLong(transaction);
+    long hash = 0xcbf29ce484222325L;
+    for (int i = HEAD_BYTES; i < HEAD_BYTES + 56; i++) {
+      hash = (hash ^ (page.get(i) & 0xff)) * 0x100000001b3L;
+    }
+    return page.putLong(hash).array();
+  }
+
+  /// A page and its first key.
+  @SuppressWarnings("ArrayRecordComponent") // never compared
+  private record Child(byte[] first, long page) {}
+
+  /// Writes a tree, and returns the number of its root.
+  private long tree(NavigableMap<byte[], byte[]> rows) {
+    List<Child> level = leaves(rows, 0);
+    while (level.size() > 1) {
+      List<Child> above = new ArrayList<>();
+      for (int from = 0; from < level.size(); from += 5) {
+        List<Child> children = level.subList(from, Math.min(from + 5, level.size()));
+        above.add(new Child(children.getFirst().first(), branch(children)));
+      }
+      level = above;
+    }
+    return level.getFirst().page();
+  }
+
+  private List<Child> leaves(NavigableMap<byte[], byte[]> rows, int flags) {
+    List<Child> leaves = new ArrayList<>();
+    List<byte[]> keys = new ArrayList<>(rows.keySet());
+    int most = flags == 1 ? keys.size() : 7;
+    for (int from = 0; from == 0 || from < keys.size(); from += most) {
+      List<byte[]> some = keys.subList(from, Math.min(from + most, keys.size()));
+      int size = some.stream().mapToInt(key -> 16 + key.length + rows.get(key).length).sum();
+      ByteBuffer page = page(2, some.size(), size);
+      int at = HEAD_BYTES + 16 * some.size();
+      for (int i = 0; i < some.size(); i++) {
+        byte[] key = some.get(i);
+        byte[] value = rows.get(key);
+        int element = HEAD_BYTES + 16 * i;
+        page.putInt(element, flags).putInt(element + 4, at - element);
+        page.putInt(element + 8, key.length).putInt(element + 12, value.length);
+        page.put(at, key).put(at + key.length, value);
+        at += key.length + value.length;
+      }
+      leaves.add(new Child(some.isEmpty() ? new byte[0] : some.getFirst(), page.getLong(0)));
+    }
+    return leaves;
+  }
+
+  private long branch(List<Child> children) {
+    int size = children.stream().mapToInt(child -> 16 + child.first().length).sum();
+    ByteBuffer page = page(1, children.size(), size);
+    int at = HEAD_BYTES + 16 * children.size();
+    for (int i = 0; i < children.size(); i++) {
+      Child child = children.get(i);
+      int element = HEAD_BYTES + 16 * i;
+      page.putInt(element, at - element).putInt(element + 4, child.first().length);
+      page.putLong(element + 8, child.page()).put(at, child.first());
+      at += child.first().length;
+    }
+    return page.getLong(0);
+  }
+
+  /// Adds a page with its head, and with as many further pages as its content needs.
+  private ByteBuffer page(int flags, int count, int contentBytes) {
+    int further = (HEAD_BYTES + contentBytes - 1) / pageBytes;
+    ByteBuffer page = little((1 + further) * pageBytes);
+    page.putLong(0, pageCount).putShort(8, (short) flags).putShort(10, (short) count);
+    page.putInt(12, further);
+    pages.add(page.array());
+    pageCount += 1 + further;
+    return page;
+  }
+}

@@ -1,7 +1,0 @@
-package io.kvorum.server.cluster;
-
-/// Whether membership changes that would cost the cluster its quorum are rejected.
-public enum ReconfigurationChecks {
-  STRICT,
-  OFF
-}

@@ -1,0 +1,10 @@
+/// Users, roles, permissions and simple tokens (etcd API: Auth; decision 28).
+///
+/// [RequiredAccess] derives the permissions that a request needs, and [AuthState], an immutable
+/// snapshot of users and roles, authorizes them. Writes are authorized on the apply thread by
+/// [AuthCommands], which also applies changes to users and roles. [Passwords] runs bcrypt on its
+/// own thread pool.
+@NullMarked
+package io.kvorum.replica.auth;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,113 @@
+package io.kvorum.replica.command;
+
+import static io.kvorum.mvcc.KeyOrder.KEY_ORDER;
+
+import com.google.protobuf.ByteString;
+import io.kvorum.mvcc.KeyRange;
+import java.util.Map;
+import java.util.NavigableSet;
+import java.util.Optional;
+import java.util.TreeMap;
+
+/// A set of keys, stored as disjoint spans `[start, end)`. Spans that touch each other are joined.
+/// One thread fills it; afterwards, any thread may ask it.
+public final class KeySpans {
+  private static final ByteString ZERO = ByteString.copyFrom(new byte[] {0});
+
+  private final TreeMap<ByteString, ByteString> endByStart = new TreeMap<>(KEY_ORDER);
+
+  /// The start of the span that has no end, if there is one.
+  private Optional<ByteString> openStart = Optional.empty();
+
+  /// Adds the keys of an API range: only `key` if `rangeEnd` is empty, all keys from `key` on if
+  /// `rangeEnd` is one zero byte, and `[key, rangeEnd)` otherwise.
+  public void add(ByteString key, ByteString rangeEnd) {
+    if (rangeEnd.equals(ZERO)) {
+      addOpen(key);
+    } else {
+      addSpan(key, rangeEnd.isEmpty() ? key.concat(ZERO) : rangeEnd);
+    }
+  }
+
+  /// Adds all keys of `others`. The cost depends on the number of spans in `others`.
+  public void addAll(KeySpans others) {
+    others.endByStart.forEach(this::addSpan);
+    others.openStart.ifPresent(this::addOpen);
+  }
+
+  public int spanCount() {
+    return endByStart.size() + (openStart.isPresent() ? 1 : 0);
+  }
+
+  public boolean contains(ByteString key) {
+    if (isOpenFrom(key)) {
+      return true;
+    }
+    Map.Entry<ByteString, ByteString> span = endByStart.floorEntry(key);
+    return span != null && KEY_ORDER.compare(key, span.getValue()) < 0;
+  }
+
+  /// Tells whether the set contains every key of a range. An empty range must start within the set.
+  public boolean containsAll(KeyRange range) {
+    if (isOpenFrom(range.start())) {
+      return true;
+    }
+    Map.Entry<ByteString, ByteString> span = endByStart.floorEntry(range.start());
+    if (span == null || KEY_ORDER.compare(range.start(), span.getValue()) >= 0) {
+      return false;
+    }
+    return isOpenFrom(span.getValue())
+        || range.end().filter(end -> KEY_ORDER.compare(end, span.getValue()) <= 0).isPresent();
+  }
+
+  private boolean isOpenFrom(ByteString key) {
+    return openStart.isPresent() && KEY_ORDER.compare(key, openStart.get()) >= 0;
+  }
+
+  /// Tells whether the set contains one of `keys`. Iterates over the smaller of the two.
+  public boolean containsAnyOf(NavigableSet<ByteString> keys) {
+    if (keys.size() <= spanCount()) {
+      return keys.stream().anyMatch(this::contains);
+    }
+    if (isOpenFrom(keys.last())) {
+      return true;
+    }
+    for (Map.Entry<ByteString, ByteString> span : endByStart.entrySet()) {
+      ByteString first = keys.ceiling(span.getKey());
+      if (first != null && KEY_ORDER.compare(first, span.getValue()) < 0) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private void addOpen(ByteString start) {
+    if (openStart.isEmpty() || KEY_ORDER.compare(start, openStart.get()) < 0) {
+      openStart = Optional.of(start);
+    }
+  }
+
+  private void addSpan(ByteString start, ByteString end) {
+    if (KEY_ORDER.compare(start, end) >= 0) {
+      return;
+    }
+    ByteString first = start;
+    ByteString last = end;
+    Map.Entry<ByteString, ByteString> touching = endByStart.floorEntry(last);
+    while (touching != null && KEY_ORDER.compare(touching.getValue(), first) >= 0) {
+      first = earlier(first, touching.getKey());
+      last = later(last, touching.getValue());
+      endByStart.remove(touching.getKey());
+      touching = endByStart.floorEntry(last);
+    }
+    endByStart.put(first, last);
+  }
+
+  private static ByteString earlier(ByteString a, ByteString b) {
+    return KEY_ORDER.compare(a, b) <= 0 ? a : b;
+  }
+
+  private static ByteString later(ByteString a, ByteString b) {
+    return KEY_ORDER.compare(a, b) >= 0 ? a : b;
+  }
+}

@@ -1,0 +1,368 @@
+package io.kvorum.replica.data;
+
+import io.kvorum.raft.log.DirectoryFiles;
+import io.kvorum.raft.log.PrivateFiles;
+import io.kvorum.raft.snapshot.SnapshotFolder;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.channels.FileLock;
+import java.nio.channels.OverlappingFileLockException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// A member's data directory: its lock, its identity, and the paths of the log and the database
+/// (docs/decisions/0003-data-directory.md).
+///
+/// Opening it takes the exclusive lock, which [#close()] or the end of the process releases. If the
+/// directory is new, or an earlier start has not finished creating its files, it has a
+/// [#foundation()]. The log and the database must then be created from that before [#founded()] is
+/// called.
+public final class DataDirectory implements AutoCloseable {
+  private static final Logger log = LoggerFactory.getLogger(DataDirectory.class);
+
+  /// The directory of everything that a member has.
+  public static final String MEMBER = "member";
+
+  /// An empty file that keeps etcd from starting. etcd deletes a log directory that has no `*.wal`
+  /// file, and refuses one in which no such file has a name that it can parse (decision 41).
+  public static final String ETCD_GUARD = "kvorum.wal";
+
+  /// Exists at the root of every ext4 file system. It is never read, counted or deleted.
+  public static final String LOST_AND_FOUND = "lost+found";
+
+  private static final String WAL = "wal";
+  private static final String DATABASE = "db";
+  private static final Pattern INSTALLED = Pattern.compile(DATABASE + "-[0-9a-f]{16}");
+
+  private final Path member;
+  private final Path wal;
+  private final FileChannel lockFile;
+  private StoreIdentity identity;
+  private Optional<Foundation> foundation;
+
+  private DataDirectory(
+      Path member,
+      Path wal,
+      FileChannel lockFile,
+      StoreIdentity identity,
+      Optional<Foundation> foundation) {
+    this.member = member;
+    this.wal = wal;
+    this.lockFile = lockFile;
+    this.identity = identity;
+    this.foundation = foundation;
+  }
+
+  /// Decides to which member and cluster a new data directory belongs. It is not called for a
+  /// complete one, whose identity file has the ids.
+  @FunctionalInterface
+  public interface Founding {
+    Foundation decide() throws DataFailure;
+  }
+
+  /// Opens `dataDirectory`, or starts to create it if it is new.
+  ///
+  /// @param walDirectory the directory of the Raft log, if it is not inside the data directory
+  /// @throws DataFailure if the directory cannot be used; nothing was changed then
+  public static DataDirectory open(
+      Path dataDirectory, Optional<Path> walDirectory, Founding founding) throws DataFailure {
+    Path member = dataDirectory.resolve(MEMBER);
+    Path wal = walDirectory.orElse(member.resolve(WAL));
+    try {
+      prepare(dataDirectory, member);
+      FileChannel lockFile = lock(member.resolve("LOCK"));
+      try {
+        return openLocked(member, wal, lockFile, founding);
+      } catch (Throwable failure) {
+        lockFile.close();
+        throw failure;
+      }
+    } catch (IOException e) {
+      throw unusable(dataDirectory, e);
+    }
+  }
+
+  /// Returns the failure for an error of the file system in a data directory.
+  public static DataFailure unusable(Path dataDirectory, IOException cause) {
+    return new DataFailure("cannot use data directory " + dataDirectory, cause);
+  }
+
+  private static DataDirectory openLocked(
+      Path member, Path wal, FileChannel lockFile, Founding founding)
+      throws IOException, DataFailure {
+    Path file = member.resolve(StoreIdentity.FILE_NAME);
+    Optional<StoreIdentity> known = StoreIdentity.read(file);
+    DataDirectory directory;
+    if (known.isEmpty() || known.get().state() == StoreIdentity.State.FOUNDING) {
+      refuseStrayData(known, wal, member);
+      Foundation foundation = founding.decide();
+      StoreIdentity identity =
+          new StoreIdentity(
+              foundation.clusterId(),
+              foundation.self(),
+              UUID.randomUUID(),
+              StoreIdentity.State.FOUNDING);
+      directory = new DataDirectory(member, wal, lockFile, identity, Optional.of(foundation));
+      identity.writeInto(member);
+      clear(wal);
+      SnapshotFolder.deleteTree(directory.database());
+    } else {
+      directory = new DataDirectory(member, wal, lockFile, known.get(), Optional.empty());
+      requireFolders(wal, member);
+      requireBoth(directory);
+    }
+    SnapshotFolder.deleteTree(directory.temporary());
+    PrivateFiles.createDirectories(directory.temporary());
+    guardAgainstEtcd(wal);
+    guardAgainstEtcd(member.resolve(WAL)); // where an etcd without --wal-dir looks
+    restrict(wal);
+    return directory;
+  }
+
+  /// Deletes the content of a directory that may be a mount point or a symbolic link, except for
+  /// [#LOST_AND_FOUND].
+  static void clear(Path directory) throws IOException {
+    if (Files.isDirectory(directory)) {
+      try (Stream<Path> entries = Files.list(directory)) {
+        for (Path entry : entries.filter(path -> !path.endsWith(LOST_AND_FOUND)).toList()) {
+          SnapshotFolder.deleteTree(entry);
+        }
+      }
+    }
+  }
+
+  /// Creates a log directory and its [#ETCD_GUARD] durably, unless they exist.
+  private static void guardAgainstEtcd(Path wal) throws IOException {
+    if (!Files.exists(wal.resolve(ETCD_GUARD))) {
+      DirectoryFiles files = DirectoryFiles.at(wal);
+      files.create(ETCD_GUARD).close();
+      files.forceDirectory();
+    }
+  }
+
+  /// Closes an existing log directory to other users. Its segments may be readable by everybody,
+  /// and with `--wal-dir` the mode of `member` does not protect them.
+  private static void restrict(Path wal) {
+    try {
+      PrivateFiles.restrict(wal);
+    } catch (IOException e) {
+      log.atWarn().addKeyValue("error", e).log("cannot set the mode of the log directory to 700");
+    }
+  }
+
+  /// Refuses a log or a database that is not a directory. A member never creates such a file, and
+  /// founding would delete it.
+  private static void requireFolders(Path wal, Path member) throws DataFailure {
+    for (Path part : List.of(wal, database(member))) {
+      if (Files.exists(part) && !Files.isDirectory(part)) {
+        throw new DataFailure("data directory cannot be used: " + part + " is not a directory");
+      }
+    }
+  }
+
+  /// Refuses a log or a database without an identity file. It is damaged, or belongs to another
+  /// program.
+  private static void refuseStrayData(Optional<StoreIdentity> known, Path wal, Path member)
+      throws IOException, DataFailure {
+    requireFolders(wal, member);
+    if (known.isPresent()) {
+      log.atWarn().log("the data directory was not created completely; creating it again");
+      return;
+    }
+    for (Path part : List.of(wal, database(member))) {
+      if (hasEntries(part)) {
+        throw new DataFailure(
+            "data directory has "
+                + part
+                + " but no identity file; it is damaged or belongs to another program");
+      }
+    }
+  }
+
+  private static void requireBoth(DataDirectory directory) throws IOException, DataFailure {
+    for (Path part : List.of(directory.wal(), directory.database())) {
+      if (!hasEntries(part)) {
+        throw new DataFailure(
+            "data directory is incomplete: "
+                + part
+                + " is missing or empty; a member whose log or state is lost must be removed from"
+                + " the cluster and added again");
+      }
+    }
+  }
+
+  private static void prepare(Path dataDirectory, Path member) throws IOException, DataFailure {
+    if (!Files.exists(dataDirectory)) {
+      PrivateFiles.createDirectories(dataDirectory);
+    }
+    if (!Files.isDirectory(dataDirectory)) {
+      throw new DataFailure("data directory " + dataDirectory + " is not a directory");
+    }
+    if (Files.exists(dataDirectory.resolve("proxy"))) {
+      throw new DataFailure(
+          "data directory " + dataDirectory + " holds a v2 proxy, which is not supported");
+    }
+    if (Files.exists(dataDirectory.resolve(RestoreFolder.NAME)) && !Files.exists(member)) {
+      throw new DataFailure(
+          "data directory "
+              + dataDirectory
+              + " has only a part of a backup, because a restore was interrupted: run it again");
+    }
+    try (Stream<Path> entries = Files.list(dataDirectory)) {
+      entries
+          .filter(entry -> !entry.equals(member) && !entry.endsWith(LOST_AND_FOUND))
+          .sorted()
+          .forEach(
+              entry ->
+                  log.atWarn()
+                      .addKeyValue("path", entry)
+                      .log("found invalid file under data directory"));
+    }
+    if (!Files.exists(member)) {
+      PrivateFiles.createDirectories(member);
+      syncDirectory(dataDirectory);
+    }
+  }
+
+  /// Opens a file, and locks it until it is closed or the process ends.
+  static FileChannel lock(Path file) throws IOException, DataFailure {
+    FileChannel channel =
+        PrivateFiles.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+    try {
+      FileLock lock = channel.tryLock();
+      if (lock != null) {
+        return channel;
+      }
+    } catch (OverlappingFileLockException e) {
+      // This process has the lock already: a program has started the same member twice.
+    } catch (IOException e) {
+      channel.close();
+      throw e;
+    }
+    channel.close();
+    throw inUse(file);
+  }
+
+  /// Takes a shared lock, which needs no write permission, until the channel is closed.
+  public static void lockShared(FileChannel channel, Path file) throws IOException, DataFailure {
+    try {
+      if (channel.tryLock(0, Long.MAX_VALUE, true) == null) {
+        throw inUse(file);
+      }
+    } catch (OverlappingFileLockException e) {
+      throw inUse(file);
+    }
+  }
+
+  private static DataFailure inUse(Path file) {
+    return new DataFailure(
+        "data directory is in use by another process: cannot lock " + file.toAbsolutePath());
+  }
+
+  /// Records durably that the log and the database are complete. From now on, both must exist at
+  /// every start.
+  public void founded() throws IOException {
+    identity = identity.withState(StoreIdentity.State.MEMBER);
+    identity.writeInto(member);
+    foundation = Optional.empty();
+  }
+
+  /// The root of the data directory.
+  Path path() {
+    return member.getParent();
+  }
+
+  /// What the log and the database must be created from; empty once they exist.
+  public Optional<Foundation> foundation() {
+    return foundation;
+  }
+
+  public StoreIdentity identity() {
+    return identity;
+  }
+
+  public Path wal() {
+    return wal;
+  }
+
+  /// The path of the current state database.
+  public Path database() {
+    return database(member);
+  }
+
+  /// Returns the database with the highest index in its name. Installing a snapshot creates a
+  /// database with the index of the snapshot (decision 10).
+  private static Path database(Path member) {
+    return databases(member).getLast();
+  }
+
+  /// The paths of all state databases, the current one last.
+  List<Path> databases() {
+    return databases(member);
+  }
+
+  private static List<Path> databases(Path member) {
+    List<Path> databases = new ArrayList<>();
+    databases.add(member.resolve(DATABASE));
+    String[] names = member.toFile().list((parent, name) -> INSTALLED.matcher(name).matches());
+    if (names != null) {
+      Stream.of(names).sorted().map(member::resolve).forEach(databases::add);
+    }
+    return databases;
+  }
+
+  /// Returns the path for the database of the snapshot at `index`.
+  Path databaseAt(long index) {
+    return member.resolve(String.format(Locale.ROOT, "%s-%016x", DATABASE, index));
+  }
+
+  /// Makes the renaming of databases durable.
+  void syncDatabases() throws IOException {
+    syncDirectory(member);
+  }
+
+  /// The directory of snapshots that are sent or received.
+  Path snapshots() {
+    return member.resolve("snap");
+  }
+
+  /// The directory of the file that lists the known peers.
+  Path peers() {
+    return member;
+  }
+
+  public Path temporary() {
+    return member.resolve("tmp");
+  }
+
+  @Override
+  public void close() throws IOException {
+    lockFile.close();
+  }
+
+  public static boolean hasEntries(Path directory) throws IOException {
+    if (!Files.isDirectory(directory)) {
+      return false;
+    }
+    try (Stream<Path> entries = Files.list(directory)) {
+      return entries.anyMatch(
+          entry -> !entry.endsWith(ETCD_GUARD) && !entry.endsWith(LOST_AND_FOUND));
+    }
+  }
+
+  public static void syncDirectory(Path directory) throws IOException {
+    try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
+      channel.force(true);
+    }
+  }
+}

@@ -1,0 +1,96 @@
+package io.kvorum.replica.data;
+
+import com.google.protobuf.ByteString;
+import io.kvorum.proto.command.LogCommand;
+import io.kvorum.proto.command.MemberChange;
+import io.kvorum.raft.Ballot;
+import io.kvorum.raft.Entry;
+import io.kvorum.raft.EntryId;
+import io.kvorum.raft.EntryKind;
+import io.kvorum.raft.HardState;
+import io.kvorum.raft.Persist;
+import io.kvorum.raft.log.RecoveredLog;
+import io.kvorum.raft.log.Recovery;
+import io.kvorum.raft.membership.MemberId;
+import io.kvorum.replica.command.CommandCodec;
+import io.kvorum.replica.command.ProposalId;
+import io.kvorum.replica.command.Requester;
+import io.kvorum.replica.state.ClusterState;
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// `--force-new-cluster`: changes the log of a stopped member so that it is the only member of its
+/// cluster (decision 12).
+///
+/// This appends one configuration entry in a new term, in which the member votes for itself, and
+/// commits everything up to that entry. The log then looks as if the member had been elected and
+/// had committed the change. So the start that follows is an ordinary one.
+final class ForcedCluster {
+  private static final Logger log = LoggerFactory.getLogger(ForcedCluster.class);
+
+  private ForcedCluster() {}
+
+  /// Appends the entry durably, and logs a warning.
+  ///
+  /// @param stored the state of the cluster at the applied index
+  /// @param peerUrls the peer URLs of this member, in case the cluster has removed it
+  /// @throws DataFailure if the member has no data with which a cluster could continue
+  static void writeInto(
+      Recovery recovery, StoreIdentity identity, ClusterState stored, List<String> peerUrls)
+      throws IOException, DataFailure {
+    RecoveredLog recovered = recovery.recovered();
+    Persist entry = entryAfter(recovered, identity, peerUrls);
+    log.atWarn()
+        .addKeyValue("cluster-id", Long.toHexString(identity.clusterId()))
+        .addKeyValue("local-member-id", identity.memberId())
+        .addKeyValue("removed-members", othersOf(identity.memberId(), stored))
+        .addKeyValue("commit-index", recovered.hardState().commitIndex())
+        .addKeyValue("last-index", recovered.lastIndex())
+        .log(
+            "FORCING A NEW CLUSTER: this member goes on alone, every other member is removed for"
+                + " good, and what only they hold is lost; start it without --force-new-cluster"
+                + " from now on");
+    recovery.log().append(List.of(entry));
+  }
+
+  /// Returns what is written to the log: the entry, and a hard state that commits it with
+  /// everything before it.
+  static Persist entryAfter(RecoveredLog recovered, StoreIdentity identity, List<String> peerUrls)
+      throws DataFailure {
+    if (recovered.last().equals(EntryId.NONE)) {
+      throw new DataFailure(
+          "--force-new-cluster: member "
+              + identity.memberId()
+              + " has joined a cluster and received none of its data: there is nothing to go on"
+              + " with");
+    }
+    long term = recovered.hardState().ballot().term() + 1;
+    EntryId id = new EntryId(term, recovered.lastIndex() + 1);
+    MemberChange.Builder alone =
+        MemberChange.newBuilder()
+            .setAlone(
+                MemberChange.Alone.newBuilder()
+                    .setId(identity.memberId().value())
+                    .addAllPeerUrls(peerUrls));
+    ProposalId proposal =
+        new ProposalId(new ProposalId.Proposer(identity.memberId(), recovered.bootEpoch()), 1);
+    ByteString payload =
+        CommandCodec.encode(
+            Requester.MEMBER, LogCommand.newBuilder().setMemberChange(alone), proposal);
+    return new Persist(
+        1,
+        Optional.of(new HardState(new Ballot(term, Optional.of(identity.memberId())), id.index())),
+        List.of(new Entry(id, EntryKind.CONFIGURATION, payload)),
+        Optional.empty());
+  }
+
+  private static List<MemberId> othersOf(MemberId self, ClusterState stored) {
+    return stored.membership().getMembersList().stream()
+        .map(member -> new MemberId(member.getId()))
+        .filter(member -> !member.equals(self))
+        .toList();
+  }
+}

@@ -1,0 +1,97 @@
+package io.kvorum.replica.data;
+
+import io.kvorum.mvcc.ApplyBatch;
+import io.kvorum.mvcc.MvccStore;
+import io.kvorum.mvcc.StoreOptions;
+import io.kvorum.proto.storage.Member;
+import io.kvorum.raft.EntryId;
+import io.kvorum.raft.SnapshotMarker;
+import io.kvorum.raft.log.DirectoryFiles;
+import io.kvorum.raft.log.LogOptions;
+import io.kvorum.raft.log.SegmentedLog;
+import io.kvorum.raft.membership.Configuration;
+import io.kvorum.raft.membership.MemberId;
+import io.kvorum.replica.membership.ListenUrl;
+import io.kvorum.replica.membership.MemberIds;
+import io.kvorum.replica.state.ClusterState;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+
+/// What a new data directory is created from: the ids of the member and its cluster, and the
+/// members of the cluster (spec/operations.md §5.1).
+///
+/// @param members for a founder, the members of the first configuration; for a joiner, the peers
+///   that it connects to until the leader has sent it the state
+public record Foundation(long clusterId, MemberId self, List<Member> members, Kind kind) {
+  private static final EntryId FOUNDING = new EntryId(1, 1);
+
+  public Foundation {
+    members = List.copyOf(members);
+  }
+
+  /// How a member comes to its cluster.
+  public enum Kind {
+    /// The member is one of the first, which all start from the same state.
+    FOUNDER,
+    /// The member was added to a running cluster. It starts with an empty state, and gets its data
+    /// from the leader.
+    JOINER
+  }
+
+  /// Derives the IDs of a new cluster and its initial members, without contacting any of them.
+  ///
+  /// @param cluster the peer URLs of each initial member by name; must contain `name`
+  /// @param token the initial cluster token
+  public static Foundation ofFounder(
+      String name, Map<String, List<ListenUrl>> cluster, String token) {
+    List<Member> founders =
+        cluster.values().stream()
+            .map(MemberIds::texts)
+            .map(
+                urls ->
+                    Member.newBuilder()
+                        .setId(MemberIds.ofFounder(urls, token).value())
+                        .addAllPeerUrls(urls)
+                        .build())
+            .toList();
+    long clusterId =
+        MemberIds.ofCluster(founders.stream().map(member -> new MemberId(member.getId())).toList());
+    return new Foundation(clusterId, idOf(name, cluster, founders), founders, Kind.FOUNDER);
+  }
+
+  /// Returns the ID of the member in `members` that has the peer URLs of `name` in `cluster`.
+  public static MemberId idOf(
+      String name, Map<String, List<ListenUrl>> cluster, List<Member> members) {
+    List<String> own = MemberIds.texts(cluster.getOrDefault(name, List.of()));
+    return members.stream()
+        .filter(member -> member.getPeerUrlsList().stream().sorted().toList().equals(own))
+        .map(member -> new MemberId(member.getId()))
+        .findFirst()
+        .orElseThrow(() -> new IllegalStateException("the initial cluster was not checked"));
+  }
+
+  /// Creates the log and the store durably.
+  ///
+  /// Every founder starts from the same state: that of a snapshot at index 1 in term 1, which holds
+  /// only the configuration (raft-M14). A member that joins later starts with an empty state, and
+  /// gets a snapshot from the leader.
+  void fill(DataDirectory directory, StoreOptions storeOptions, LogOptions logOptions)
+      throws IOException {
+    SnapshotMarker start =
+        switch (kind) {
+          case FOUNDER -> new SnapshotMarker(FOUNDING, ClusterState.votersOf(members));
+          case JOINER -> new SnapshotMarker(EntryId.NONE, Configuration.EMPTY);
+        };
+    SegmentedLog.create(
+        DirectoryFiles.at(directory.wal()), directory.identity().ofLog(), logOptions, start);
+    // This store is closed at once; the thread `apply` later gets one of its own.
+    try (MvccStore store =
+        MvccStore.open(directory.database(), storeOptions.withRecentRecordsBytes(0))) {
+      ApplyBatch batch = store.newBatch();
+      ClusterState.found(batch, members);
+      batch.commit(start.id().index(), start.id().term());
+    }
+    directory.founded();
+  }
+}

@@ -1,0 +1,121 @@
+package io.kvorum.replica.data;
+
+import io.kvorum.invariant.InvariantViolation;
+import io.kvorum.mvcc.CheckpointFacts;
+import io.kvorum.mvcc.MvccStore;
+import io.kvorum.mvcc.rocks.StorageFailure;
+import io.kvorum.mvcc.rocks.StoreUnusable;
+import io.kvorum.raft.EntryId;
+import io.kvorum.raft.SnapshotMarker;
+import io.kvorum.raft.snapshot.SnapshotFolder;
+import io.kvorum.raft.snapshot.SnapshotStore;
+import io.kvorum.replica.state.ClusterState;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// Takes snapshots of a running store, and replaces its state with snapshots from other members.
+/// Safe for any thread.
+public final class StoreSnapshots implements SnapshotStore {
+  private static final Logger log = LoggerFactory.getLogger(StoreSnapshots.class);
+
+  private final MvccStore store;
+  private final SnapshotFiles files;
+  private final DataDirectory directory;
+
+  StoreSnapshots(MvccStore store, DataDirectory directory, SnapshotFiles files) {
+    this.store = store;
+    this.files = files;
+    this.directory = directory;
+  }
+
+  /// The directory of snapshots that are sent or received.
+  public SnapshotFolder folder() {
+    return files.folder();
+  }
+
+  @Override
+  public SnapshotMarker checkpoint(Path place) throws IOException {
+    try {
+      store.checkpoint(place);
+      return markerOf(CheckpointFacts.inspect(place, directory.temporary()));
+    } catch (StoreUnusable | StorageFailure e) {
+      store.checkpointFailed(e);
+      throw new IOException(e);
+    }
+  }
+
+  @Override
+  public void verifyOutgoing(Path place) {
+    try {
+      CheckpointFacts.verify(place, directory.temporary());
+    } catch (StoreUnusable | StorageFailure e) {
+      store.checkpointFailed(e);
+    }
+  }
+
+  @Override
+  public void verify(Path place, SnapshotMarker marker) throws IOException {
+    SnapshotMarker found;
+    try {
+      found = markerOf(CheckpointFacts.verify(place, directory.temporary()));
+    } catch (StoreUnusable | StorageFailure | InvariantViolation e) {
+      throw new IOException("the snapshot cannot be used: " + e.getMessage(), e);
+    }
+    if (!found.equals(marker)) {
+      throw new IOException("the snapshot is %s and was said to be %s".formatted(found, marker));
+    }
+  }
+
+  private static SnapshotMarker markerOf(CheckpointFacts facts) {
+    return new SnapshotMarker(
+        new EntryId(facts.appliedTerm(), facts.appliedIndex()),
+        ClusterState.stored(facts::find).configurationAt(facts.appliedIndex()));
+  }
+
+  @Override
+  public void diskFailed(IOException cause) {
+    store.fail(cause);
+  }
+
+  @Override
+  public long appliedIndex() {
+    return store.appliedIndex();
+  }
+
+  /// Replaces the state of the store with a received snapshot.
+  public void install(SnapshotMarker snapshot) {
+    try {
+      Path replaced = directory.database();
+      Path database = files.moveIntoPlace(snapshot.id());
+      var closed = store.install(database);
+      log.atInfo()
+          .addKeyValue("entry", snapshot.id())
+          .addKeyValue("revision", store.head())
+          .log("installed snapshot");
+      var unused = closed.thenRun(() -> delete(replaced));
+    } catch (IOException e) {
+      throw new UncheckedIOException("cannot install the snapshot of " + snapshot.id(), e);
+    }
+  }
+
+  private static void delete(Path replaced) {
+    try {
+      SnapshotFolder.deleteTree(replaced);
+    } catch (IOException e) {
+      log.atWarn().setCause(e).log("cannot delete the state that a snapshot has replaced");
+    }
+  }
+
+  /// Deletes received snapshots up to `index`. The store holds that state durably, so they are no
+  /// longer needed.
+  public void stateDurable(long index) {
+    try {
+      files.folder().deleteReceivedUpTo(index);
+    } catch (IOException e) {
+      log.atWarn().setCause(e).log("cannot delete a received snapshot");
+    }
+  }
+}

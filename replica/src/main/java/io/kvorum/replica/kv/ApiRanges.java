@@ -1,0 +1,80 @@
+package io.kvorum.replica.kv;
+
+import io.kvorum.mvcc.KeyRange;
+import io.kvorum.mvcc.KeyValue;
+import io.kvorum.mvcc.Projection;
+import io.kvorum.mvcc.RangeQuery;
+import io.kvorum.mvcc.RangeResult;
+import io.kvorum.mvcc.SortOrder;
+import io.kvorum.mvcc.SortTarget;
+import io.kvorum.proto.etcd.RangeRequest;
+import io.kvorum.proto.etcd.RangeResponse;
+
+/// Translates range requests of the API into queries of the store, and pairs of the store into
+/// messages of the API.
+public final class ApiRanges {
+  private ApiRanges() {}
+
+  /// Returns the query for a range request, without its revision. An unknown order or target counts
+  /// as none. Requests with unknown values are refused before they are proposed, but every command
+  /// in the log must have a meaning.
+  public static RangeQuery query(RangeRequest request) {
+    return new RangeQuery(
+        KeyRange.of(request.getKey(), request.getRangeEnd()),
+        request.getLimit(),
+        order(request.getSortOrder()),
+        target(request.getSortTarget()),
+        request.getMinModRevision(),
+        request.getMaxModRevision(),
+        request.getMinCreateRevision(),
+        request.getMaxCreateRevision(),
+        projection(request));
+  }
+
+  /// Returns the API's response for a range, without its header.
+  public static RangeResponse.Builder answer(RangeResult result) {
+    RangeResponse.Builder response =
+        RangeResponse.newBuilder().setMore(result.more()).setCount(result.count());
+    for (KeyValue pair : result.kvs()) {
+      response.addKvs(pair(pair));
+    }
+    return response;
+  }
+
+  /// Returns the API's message for a pair. It shares the bytes of the pair.
+  public static io.kvorum.proto.mvcc.KeyValue pair(KeyValue pair) {
+    return io.kvorum.proto.mvcc.KeyValue.newBuilder()
+        .setKey(pair.key())
+        .setCreateRevision(pair.createRevision())
+        .setModRevision(pair.modRevision())
+        .setVersion(pair.version())
+        .setValue(pair.value())
+        .setLease(pair.lease())
+        .build();
+  }
+
+  private static Projection projection(RangeRequest request) {
+    if (request.getCountOnly()) {
+      return Projection.COUNT_ONLY;
+    }
+    return request.getKeysOnly() ? Projection.KEYS_ONLY : Projection.FULL;
+  }
+
+  private static SortOrder order(RangeRequest.SortOrder order) {
+    return switch (order) {
+      case NONE, UNRECOGNIZED -> SortOrder.NONE;
+      case ASCEND -> SortOrder.ASCEND;
+      case DESCEND -> SortOrder.DESCEND;
+    };
+  }
+
+  private static SortTarget target(RangeRequest.SortTarget target) {
+    return switch (target) {
+      case KEY, UNRECOGNIZED -> SortTarget.KEY;
+      case VERSION -> SortTarget.VERSION;
+      case CREATE -> SortTarget.CREATE;
+      case MOD -> SortTarget.MOD;
+      case VALUE -> SortTarget.VALUE;
+    };
+  }
+}

@@ -1,0 +1,201 @@
+package io.kvorum.replica.kv;
+
+import static io.kvorum.mvcc.KeyOrder.KEY_ORDER;
+
+import com.google.protobuf.ByteString;
+import io.kvorum.mvcc.KeyRange;
+import io.kvorum.mvcc.KeyValue;
+import io.kvorum.mvcc.RangeCursor;
+import io.kvorum.mvcc.RangeQuery;
+import io.kvorum.proto.etcd.Compare;
+import io.kvorum.proto.etcd.Compare.CompareResult;
+import io.kvorum.proto.etcd.Compare.CompareTarget;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.Deque;
+import java.util.IdentityHashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.PriorityQueue;
+import java.util.Queue;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/// Evaluates any number of range compares in one pass over the union of their ranges, in O((keys +
+/// compares) log compares) time and with one chunk of keys in memory.
+///
+/// A compare is active from the first key in its range until it fails or its range ends. Active
+/// compares are grouped by target and operator, and sorted by operand within a group. If a key
+/// fails any compare of a group, it fails the one with the lowest operand, the highest operand, or
+/// (for `NOT_EQUAL`) the operand that equals its own field. So only those three are tested.
+final class CompareSweep {
+  private static final int CHUNK_KEYS = 256;
+  private static final long CHUNK_BYTES = 256 << 10;
+
+  /// Orders the ends of ranges. An absent end is unbounded.
+  private static final Comparator<Optional<ByteString>> END_ORDER =
+      Comparator.comparing(end -> end.orElse(null), Comparator.nullsLast(KEY_ORDER));
+
+  private final Set<Compare> failed = Collections.newSetFromMap(new IdentityHashMap<>());
+  private final Map<Group, NavigableMap<Operand, Bucket>> active = new LinkedHashMap<>();
+  private final Queue<Ranged> byEnd =
+      new PriorityQueue<>(Comparator.comparing(ranged -> ranged.range().end(), END_ORDER));
+
+  private CompareSweep() {}
+
+  private record Ranged(Compare compare, KeyRange range) {
+    Group group() {
+      return new Group(compare.getTarget(), compare.getResult());
+    }
+  }
+
+  private record Group(CompareTarget target, CompareResult operator) {}
+
+  /// The active compares of a group that share an operand, and therefore their outcome.
+  private record Bucket(Compare sample, Set<Compare> compares) {}
+
+  /// The number or the value that a compare looks at.
+  private record Operand(long number, ByteString value) implements Comparable<Operand> {
+    static Operand of(Compare compare) {
+      return of(
+          compare.getTarget(),
+          new KeyValue(
+              compare.getKey(),
+              compare.getValue(),
+              compare.getCreateRevision(),
+              compare.getModRevision(),
+              compare.getVersion(),
+              compare.getLease()));
+    }
+
+    static Operand of(CompareTarget target, KeyValue stored) {
+      return switch (target) {
+        case VERSION -> new Operand(stored.version(), ByteString.EMPTY);
+        case CREATE -> new Operand(stored.createRevision(), ByteString.EMPTY);
+        case MOD -> new Operand(stored.modRevision(), ByteString.EMPTY);
+        case LEASE -> new Operand(stored.lease(), ByteString.EMPTY);
+        case VALUE -> new Operand(0, stored.value());
+        case UNRECOGNIZED -> new Operand(0, ByteString.EMPTY);
+      };
+    }
+
+    @Override
+    public int compareTo(Operand other) {
+      int order = Long.compare(number, other.number);
+      return order != 0 ? order : KEY_ORDER.compare(value, other.value);
+    }
+  }
+
+  /// Returns the compares that do not hold, as a set that tests for identity. A range without keys
+  /// counts as one missing key.
+  static Set<Compare> failing(
+      List<Compare> compares, Function<RangeQuery, RangeCursor> cursors, Runnable betweenChunks) {
+    CompareSweep sweep = new CompareSweep();
+    List<Ranged> sorted = new ArrayList<>();
+    for (Compare compare : compares) {
+      sorted.add(new Ranged(compare, KeyRange.of(compare.getKey(), compare.getRangeEnd())));
+    }
+    sorted.sort(Comparator.comparing(ranged -> ranged.range().start(), KEY_ORDER));
+    Deque<Ranged> rest = new ArrayDeque<>(sorted);
+    while (!rest.isEmpty()) {
+      Deque<Ranged> overlapping = new ArrayDeque<>();
+      KeyRange union = rest.element().range();
+      do {
+        Ranged next = rest.remove();
+        overlapping.add(next);
+        if (END_ORDER.compare(next.range().end(), union.end()) > 0) {
+          union = new KeyRange(union.start(), next.range().end());
+        }
+      } while (!rest.isEmpty() && union.contains(rest.element().range().start()));
+      sweep.scan(cursors.apply(RangeQuery.all(union)), overlapping, betweenChunks);
+    }
+    return sweep.failed;
+  }
+
+  /// @param waiting the compares on the cursor's range, sorted by start
+  private void scan(RangeCursor cursor, Deque<Ranged> waiting, Runnable betweenChunks) {
+    while (!cursor.isExhausted() && !(waiting.isEmpty() && active.isEmpty())) {
+      betweenChunks.run();
+      for (KeyValue stored : cursor.next(CHUNK_KEYS, CHUNK_BYTES)) {
+        advanceTo(stored.key(), waiting);
+        active.forEach((group, buckets) -> test(stored, group.target(), buckets));
+      }
+      active.values().removeIf(Map::isEmpty);
+    }
+    waiting.forEach(this::testMissing);
+    active.clear();
+    byEnd.clear();
+  }
+
+  private void advanceTo(ByteString key, Deque<Ranged> waiting) {
+    while (!byEnd.isEmpty() && !byEnd.element().range().contains(key)) {
+      deactivate(byEnd.remove());
+    }
+    while (!waiting.isEmpty() && KEY_ORDER.compare(waiting.element().range().start(), key) <= 0) {
+      Ranged next = waiting.remove();
+      if (next.range().contains(key)) {
+        activate(next);
+      } else {
+        testMissing(next);
+      }
+    }
+  }
+
+  private void activate(Ranged ranged) {
+    byEnd.add(ranged);
+    active
+        .computeIfAbsent(ranged.group(), key -> new TreeMap<>())
+        .computeIfAbsent(
+            Operand.of(ranged.compare()),
+            k -> new Bucket(ranged.compare(), Collections.newSetFromMap(new IdentityHashMap<>(1))))
+        .compares()
+        .add(ranged.compare());
+  }
+
+  private void deactivate(Ranged ranged) {
+    NavigableMap<Operand, Bucket> buckets = active.get(ranged.group());
+    if (buckets != null) {
+      buckets.computeIfPresent(
+          Operand.of(ranged.compare()),
+          (key, bucket) -> {
+            bucket.compares().remove(ranged.compare());
+            return bucket.compares().isEmpty() ? null : bucket;
+          });
+    }
+  }
+
+  private void test(KeyValue stored, CompareTarget target, NavigableMap<Operand, Bucket> buckets) {
+    while (!buckets.isEmpty() && fails(buckets.firstEntry().getValue(), stored)) {
+      buckets.pollFirstEntry();
+    }
+    while (!buckets.isEmpty() && fails(buckets.lastEntry().getValue(), stored)) {
+      buckets.pollLastEntry();
+    }
+    Operand own = Operand.of(target, stored);
+    if (fails(buckets.get(own), stored)) {
+      buckets.remove(own);
+    }
+  }
+
+  /// Records the compares of the bucket as failed if the key does not satisfy them.
+  private boolean fails(@Nullable Bucket bucket, KeyValue stored) {
+    if (bucket == null || GuardRule.holds(bucket.sample(), stored)) {
+      return false;
+    }
+    failed.addAll(bucket.compares());
+    return true;
+  }
+
+  private void testMissing(Ranged ranged) {
+    if (!GuardRule.holdsForMissing(ranged.compare())) {
+      failed.add(ranged.compare());
+    }
+  }
+}

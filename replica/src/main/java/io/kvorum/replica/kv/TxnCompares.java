@@ -1,0 +1,99 @@
+package io.kvorum.replica.kv;
+
+import com.google.protobuf.ByteString;
+import io.kvorum.mvcc.KeyRange;
+import io.kvorum.mvcc.KeyValue;
+import io.kvorum.mvcc.RangeCursor;
+import io.kvorum.mvcc.RangeQuery;
+import io.kvorum.mvcc.ReadPoint;
+import io.kvorum.proto.etcd.Compare;
+import io.kvorum.proto.etcd.RequestOp;
+import io.kvorum.proto.etcd.TxnRequest;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/// Evaluates the compares of one transaction against the state before it (spec/api.md §3.2).
+///
+/// A compare on a single key is a point lookup. The first range compare that is needed triggers one
+/// [CompareSweep] for all of them, including those of nested transactions, so a transaction scans
+/// each key at most once. Not thread-safe.
+public final class TxnCompares {
+  private final TxnRequest txn;
+  private final Function<ByteString, Optional<KeyValue>> lookup;
+  private final Function<RangeQuery, RangeCursor> cursors;
+  private final Runnable betweenReads;
+  private @Nullable Set<Compare> failedRanges; // null until the sweep has run
+
+  /// @param betweenReads called before each lookup and each chunk of a range, while no database
+  ///   cursor is open. It may throw to cancel the evaluation
+  public TxnCompares(
+      TxnRequest txn,
+      Function<ByteString, Optional<KeyValue>> lookup,
+      Function<RangeQuery, RangeCursor> cursors,
+      Runnable betweenReads) {
+    this.txn = txn;
+    this.lookup = lookup;
+    this.cursors = cursors;
+    this.betweenReads = betweenReads;
+  }
+
+  /// Whether the compares of a read-only transaction hold in a pinned state.
+  ///
+  /// @param betweenReads as for the constructor
+  public static boolean holdAt(ReadPoint state, TxnRequest txn, Runnable betweenReads) {
+    Function<ByteString, Optional<KeyValue>> lookup =
+        key -> state.range(RangeQuery.all(KeyRange.single(key))).kvs().stream().findFirst();
+    return new TxnCompares(txn, lookup, state::cursor, betweenReads).hold(txn.getCompareList());
+  }
+
+  /// Whether all compares hold. They must belong to the transaction or to one nested in it.
+  public boolean hold(List<Compare> compares) {
+    for (Compare compare : compares) {
+      if (!holds(compare)) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  private boolean holds(Compare compare) {
+    if (isRange(compare)) {
+      if (failedRanges == null) {
+        failedRanges = CompareSweep.failing(allRangeCompares(), cursors, betweenReads);
+      }
+      return !failedRanges.contains(compare);
+    }
+    betweenReads.run();
+    return lookup
+        .apply(compare.getKey())
+        .map(stored -> GuardRule.holds(compare, stored))
+        .orElseGet(() -> GuardRule.holdsForMissing(compare));
+  }
+
+  private static boolean isRange(Compare compare) {
+    return !compare.getRangeEnd().isEmpty();
+  }
+
+  private List<Compare> allRangeCompares() {
+    List<Compare> found = new ArrayList<>();
+    Deque<TxnRequest> pending = new ArrayDeque<>(List.of(txn));
+    while (!pending.isEmpty()) {
+      TxnRequest next = pending.pop();
+      next.getCompareList().stream().filter(TxnCompares::isRange).forEach(found::add);
+      for (List<RequestOp> branch : List.of(next.getSuccessList(), next.getFailureList())) {
+        for (RequestOp operation : branch) {
+          if (operation.hasRequestTxn()) {
+            pending.push(operation.getRequestTxn());
+          }
+        }
+      }
+    }
+    return found;
+  }
+}

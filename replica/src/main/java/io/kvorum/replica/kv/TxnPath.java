@@ -1,0 +1,95 @@
+package io.kvorum.replica.kv;
+
+import io.kvorum.proto.etcd.RequestOp;
+import io.kvorum.proto.etcd.TxnRequest;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.Iterator;
+import java.util.List;
+import java.util.function.Predicate;
+
+/// The operations that a transaction will run. The branches of all transactions, including nested
+/// ones, are chosen before any operation runs (spec/api.md §3.2).
+///
+/// @param succeeded whether the guards of the outermost transaction hold
+public record TxnPath(boolean succeeded, List<Step> steps) {
+  public TxnPath {
+    steps = List.copyOf(steps);
+  }
+
+  /// The puts, deletes and ranges, in order.
+  List<RequestOp> operations() {
+    List<RequestOp> operations = new ArrayList<>(steps.size());
+    for (Step step : steps) {
+      if (step instanceof Step.Operate(var operation)) {
+        operations.add(operation);
+      }
+    }
+    return operations;
+  }
+
+  /// One step of the execution.
+  sealed interface Step {
+    /// Run a put, delete or range.
+    record Operate(RequestOp operation) implements Step {}
+
+    /// Begin a nested transaction. `succeeded` tells whether its guards hold.
+    record Enter(boolean succeeded) implements Step {}
+
+    /// End the nested transaction that began last.
+    record Leave() implements Step {}
+  }
+
+  /// Chooses the branches. Clients decide how deep transactions are nested, so this method uses its
+  /// own stack instead of recursion.
+  static TxnPath choose(TxnRequest txn, TxnCompares guards) {
+    boolean succeeded = guards.hold(txn.getCompareList());
+    List<Step> steps = new ArrayList<>();
+    Deque<Iterator<RequestOp>> open = new ArrayDeque<>();
+    open.push(branch(txn, succeeded).iterator());
+    while (true) {
+      if (open.element().hasNext()) {
+        RequestOp operation = open.element().next();
+        if (operation.hasRequestTxn()) {
+          TxnRequest nested = operation.getRequestTxn();
+          boolean nestedSucceeded = guards.hold(nested.getCompareList());
+          steps.add(new Step.Enter(nestedSucceeded));
+          open.push(branch(nested, nestedSucceeded).iterator());
+        } else {
+          steps.add(new Step.Operate(operation));
+        }
+      } else {
+        open.pop();
+        if (open.isEmpty()) {
+          return new TxnPath(succeeded, steps);
+        }
+        steps.add(new Step.Leave());
+      }
+    }
+  }
+
+  /// Whether any branch contains such an operation, including the branches of nested transactions.
+  /// It is not known yet which branches will run. This method does not recurse either.
+  public static boolean mayRun(TxnRequest txn, Predicate<RequestOp> sought) {
+    Deque<List<RequestOp>> open = new ArrayDeque<>();
+    open.push(txn.getSuccessList());
+    open.push(txn.getFailureList());
+    while (!open.isEmpty()) {
+      for (RequestOp operation : open.pop()) {
+        if (sought.test(operation)) {
+          return true;
+        }
+        if (operation.hasRequestTxn()) {
+          open.push(operation.getRequestTxn().getSuccessList());
+          open.push(operation.getRequestTxn().getFailureList());
+        }
+      }
+    }
+    return false;
+  }
+
+  private static List<RequestOp> branch(TxnRequest txn, boolean succeeded) {
+    return succeeded ? txn.getSuccessList() : txn.getFailureList();
+  }
+}

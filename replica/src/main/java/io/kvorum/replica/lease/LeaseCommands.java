@@ -1,0 +1,190 @@
+package io.kvorum.replica.lease;
+
+import io.kvorum.lease.Lease;
+import io.kvorum.lease.LeaseGeneration;
+import io.kvorum.lease.LeaseId;
+import io.kvorum.lease.Leases;
+import io.kvorum.mvcc.LeaseRecord;
+import io.kvorum.mvcc.MvccStore;
+import io.kvorum.mvcc.WriteTxn;
+import io.kvorum.proto.command.Checkpoint;
+import io.kvorum.proto.command.ExpiredLease;
+import io.kvorum.proto.command.LeaseCheckpoints;
+import io.kvorum.proto.command.LeaseExpiry;
+import io.kvorum.proto.etcd.LeaseGrantRequest;
+import io.kvorum.proto.etcd.LeaseGrantResponse;
+import io.kvorum.proto.etcd.LeaseRevokeRequest;
+import io.kvorum.proto.etcd.LeaseRevokeResponse;
+import io.kvorum.replica.command.ApplyResult;
+import io.kvorum.replica.command.Execution;
+import io.kvorum.replica.command.Rejection;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+
+/// Executes the commands that grant, revoke and checkpoint leases (spec/api.md §3.4).
+///
+/// It updates three places together: the leases in memory, their records in the store, and, on the
+/// leader, their deadlines ([LeaderLeases]).
+///
+/// A leader proposes expiries and checkpoints according to its own clock. Such a command only takes
+/// effect if its entry belongs to the term in which the leader proposed it. A leader that was
+/// deposed without noticing therefore cannot harm a lease that clients have renewed at its
+/// successor (raft-B6).
+///
+/// Owned by the thread `apply`.
+public final class LeaseCommands {
+  private static final long SHORTEST_TTL_SECONDS = 1;
+
+  private final Leases leases = new Leases();
+  private Optional<LeaderLeases> leader = Optional.empty();
+
+  /// Starts with the leases that the store holds.
+  public LeaseCommands(MvccStore store) {
+    for (LeaseRecord record : store.leases()) {
+      leases.grant(leaseOf(record));
+    }
+  }
+
+  /// All leases as of the last command.
+  public Leases all() {
+    return leases;
+  }
+
+  /// Returns the object that manages the leases while this member is the leader, or nothing on
+  /// other members.
+  Optional<LeaderLeases> leader() {
+    return leader;
+  }
+
+  /// This member has become the leader.
+  void begin(LeaderLeases leading) {
+    leader = Optional.of(leading);
+  }
+
+  /// This member is no longer the leader.
+  void endLeading() {
+    leader = Optional.empty();
+  }
+
+  public ApplyResult grant(LeaseGrantRequest request, Execution execution) {
+    LeaseId id = new LeaseId(request.getID());
+    if (request.getTTL() > Lease.MAX_TTL_SECONDS) {
+      return rejected(new Rejection.LeaseTtlTooLarge(request.getTTL()));
+    }
+    if (request.getID() == 0) {
+      return rejected(new Rejection.LeaseNotFound(id));
+    }
+    if (leases.contains(id)) {
+      return rejected(new Rejection.LeaseExists(id));
+    }
+    long ttlSeconds = Math.max(request.getTTL(), SHORTEST_TTL_SECONDS);
+    LeaseGeneration generation = new LeaseGeneration(execution.entry().index());
+    Lease lease = Lease.granted(id, ttlSeconds, generation);
+    leases.grant(lease);
+    store(lease, execution);
+    leader.ifPresent(leading -> leading.deadlines().granted(lease, execution.clock().getAsLong()));
+    return new ApplyResult.Applied(
+        LeaseGrantResponse.newBuilder().setID(id.value()).setTTL(ttlSeconds).build(),
+        execution.batch().head());
+  }
+
+  public ApplyResult revoke(LeaseRevokeRequest request, Execution execution) {
+    LeaseId id = new LeaseId(request.getID());
+    if (!leases.contains(id)) {
+      return rejected(new Rejection.LeaseNotFound(id));
+    }
+    long revision = deleteKeys(id, execution);
+    forget(id, execution);
+    return new ApplyResult.Applied(LeaseRevokeResponse.getDefaultInstance(), revision);
+  }
+
+  /// Revokes expired leases. Each lease with keys gets a revision of its own. A lease that was
+  /// revoked and granted again in the meantime has another generation, so it stays.
+  public ApplyResult expire(LeaseExpiry expiry, Execution execution) {
+    if (expiry.getTerm() == execution.entry().term()) {
+      Set<LeaseId> revoked = new TreeSet<>();
+      for (ExpiredLease expired : expiry.getLeasesList()) {
+        LeaseId id = new LeaseId(expired.getId());
+        LeaseGeneration generation = new LeaseGeneration(expired.getGeneration());
+        if (leases.find(id).filter(lease -> lease.generation().equals(generation)).isPresent()
+            && revoked.add(id)) {
+          deleteKeys(id, execution);
+        }
+      }
+      revoked.forEach(id -> forget(id, execution));
+    }
+    return new ApplyResult.Applied(LeaseExpiry.getDefaultInstance(), execution.batch().head());
+  }
+
+  public ApplyResult checkpoint(LeaseCheckpoints checkpoints, Execution execution) {
+    if (checkpoints.getTerm() == execution.entry().term()) {
+      for (Checkpoint checkpoint : checkpoints.getCheckpointsList()) {
+        apply(checkpoint, execution);
+      }
+    }
+    return new ApplyResult.Applied(LeaseCheckpoints.getDefaultInstance(), execution.batch().head());
+  }
+
+  private void apply(Checkpoint checkpoint, Execution execution) {
+    LeaseId id = new LeaseId(checkpoint.getId());
+    LeaseGeneration generation = new LeaseGeneration(checkpoint.getGeneration());
+    boolean clears = checkpoint.getRemainingMillis() == 0;
+    Optional<Lease> changed =
+        clears
+            ? leases.clearRemainingTtl(id, generation)
+            : leases.setRemainingTtl(id, generation, checkpoint.getRemainingMillis());
+    changed.ifPresent(
+        lease -> {
+          store(lease, execution);
+          leader.ifPresent(leading -> leading.deadlines().remainingTtlChanged(lease));
+        });
+    if (clears) {
+      leases
+          .find(id)
+          .filter(lease -> lease.generation().equals(generation))
+          .ifPresent(lease -> leader.ifPresent(leading -> leading.cleared(lease)));
+    }
+  }
+
+  /// Deletes the attached keys in ascending order, all in one revision.
+  ///
+  /// The thread answers keep-alives between the parts of a large deletion. A command therefore
+  /// deletes all keys before it removes the first lease. Otherwise a client could be told that a
+  /// lease is gone while its keys still exist.
+  private static long deleteKeys(LeaseId id, Execution execution) {
+    execution.batch().pause();
+    WriteTxn txn = execution.batch().write();
+    txn.deleteAttached(id.value());
+    return txn.end();
+  }
+
+  private void forget(LeaseId id, Execution execution) {
+    leases.revoke(id);
+    execution.batch().removeLease(id.value());
+    leader.ifPresent(leading -> leading.revoked(id));
+  }
+
+  private static void store(Lease lease, Execution execution) {
+    execution
+        .batch()
+        .putLease(
+            new LeaseRecord(
+                lease.id().value(),
+                lease.ttlSeconds(),
+                lease.hasReducedTtl() ? lease.remainingMillis() : 0,
+                lease.generation().grantIndex()));
+  }
+
+  private static Lease leaseOf(LeaseRecord record) {
+    LeaseId id = new LeaseId(record.id());
+    LeaseGeneration generation = new LeaseGeneration(record.generation());
+    return record.remainingMillis() == 0
+        ? Lease.granted(id, record.ttlSeconds(), generation)
+        : new Lease(id, record.ttlSeconds(), generation, record.remainingMillis());
+  }
+
+  private static ApplyResult rejected(Rejection rejection) {
+    return new ApplyResult.Rejected(rejection);
+  }
+}

@@ -1,0 +1,10 @@
+/// Grants, renews and expires leases (etcd API: Lease). The apply thread owns all lease state.
+///
+/// Grants and revocations are replicated ([LeaseCommands]). Deadlines are not: they exist only on
+/// the leader and depend on its clock. To trace a keep-alive, read [ForwardingLessor],
+/// [LocalLessor], [LeaseKeeper] and [LeaderLeases]. To trace an expiration, start at
+/// [LeaderLeases].
+@NullMarked
+package io.kvorum.replica.lease;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,208 @@
+package io.kvorum.replica.maintenance;
+
+import io.kvorum.mvcc.HashResult;
+import io.kvorum.raft.RoleKind;
+import io.kvorum.raft.membership.MemberId;
+import io.kvorum.raft.node.RaftStatus;
+import io.kvorum.replica.peer.PeerAnswer;
+import io.kvorum.replica.read.LinearizableReads;
+import io.kvorum.replica.read.LinearizableReads.Need;
+import io.kvorum.replica.read.ReadFailure;
+import java.time.Duration;
+import java.util.Iterator;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// Regularly compares this member's keys with those of the other members while it is the leader
+/// (spec/operations.md §5.9). It raises a [CorruptAlarm] for each member whose data is wrong.
+///
+/// ```
+/// periodic:    own hash -> the others' at its revision -> linearizable read -> own hash -> PeriodicRule
+/// compactions: for each kept hash, newest first: the others' at its revision -> CompactionRule
+/// ```
+///
+/// At most one check of each kind runs at a time, and no thread waits for its answers. Safe for any
+/// thread, except that only one thread may call [#tick].
+public final class CorruptionChecks {
+  private static final Logger log = LoggerFactory.getLogger(CorruptionChecks.class);
+  private static final MemberId WHOLE_CLUSTER = new MemberId(0);
+
+  private final KeyHashes hashes;
+  private final PeerHashes peers;
+  private final LinearizableReads.Gate reads;
+  private final Supplier<RaftStatus> status;
+  private final CorruptAlarm alarm;
+  private final Round periodic;
+  private final Round ofCompactions;
+
+  /// How often the leader makes each check; zero means never.
+  public record Intervals(Duration periodic, Duration ofCompactions) {}
+
+  /// @param status the member's, as last published by its Raft node
+  public CorruptionChecks(
+      KeyHashes hashes,
+      PeerHashes peers,
+      LinearizableReads.Gate reads,
+      Supplier<RaftStatus> status,
+      CorruptAlarm alarm,
+      Intervals intervals) {
+    this.hashes = hashes;
+    this.peers = peers;
+    this.reads = reads;
+    this.status = status;
+    this.alarm = alarm;
+    this.periodic = new Round(intervals.periodic(), this::checkKeys);
+    this.ofCompactions = new Round(intervals.ofCompactions(), this::checkCompactions);
+  }
+
+  /// Starts the checks that are due. Called a few times per second.
+  public void tick(long nowNanos) {
+    hashes.tick();
+    boolean leads = status.get().role() == RoleKind.LEADER;
+    periodic.beginIfDue(nowNanos, leads);
+    ofCompactions.beginIfDue(nowNanos, leads);
+  }
+
+  private CompletableFuture<Void> checkKeys() {
+    return peers
+        .own()
+        .thenCompose(
+            before ->
+                peers
+                    .ofOthers(before.of(), before.tookNanos())
+                    .thenCompose(
+                        said ->
+                            linearizableRead()
+                                .thenCompose(ignored -> peers.own())
+                                .thenAccept(after -> judge(before, after, said))));
+  }
+
+  private void judge(
+      PeerHashes.Own before,
+      PeerHashes.Own after,
+      NavigableMap<MemberId, Optional<PeerAnswer.Hash>> said) {
+    Optional<PeriodicRule.Suspect> suspect =
+        PeriodicRule.judge(status.get().self(), before.said(), after.said(), said);
+    suspect.ifPresent(
+        found -> {
+          log.atError()
+              .addKeyValue("member-id", found.member())
+              .addKeyValue("local-member-hash", before.said())
+              .addKeyValue("later-local-member-hash", after.said())
+              .addKeyValue("remote-peer-answers", said)
+              .log(found.reason().text());
+          alarm.raise(found.member());
+        });
+    log.atInfo()
+        .addKeyValue(
+            "number-of-peers-checked", said.values().stream().filter(Optional::isPresent).count())
+        .log("finished peer corruption check");
+  }
+
+  private CompletableFuture<Void> checkCompactions() {
+    return checkNext(hashes.ofCompactions().iterator());
+  }
+
+  private CompletableFuture<Void> checkNext(Iterator<HashResult> newestFirst) {
+    if (!newestFirst.hasNext()) {
+      return CompletableFuture.completedFuture(null);
+    }
+    HashResult own = newestFirst.next();
+    return peers
+        .ofOthers(own, 0)
+        .thenCompose(
+            said ->
+                isSettled(own, said)
+                    ? CompletableFuture.<Void>completedFuture(null)
+                    : checkNext(newestFirst));
+  }
+
+  /// Raises the alarms that the comparison calls for. Returns false if an earlier compaction must
+  /// be compared too.
+  private boolean isSettled(
+      HashResult own, NavigableMap<MemberId, Optional<PeerAnswer.Hash>> said) {
+    CompactionRule.Verdict verdict = CompactionRule.judge(status.get().self(), own, said);
+    List<MemberId> suspects =
+        switch (verdict) {
+          case CompactionRule.Verdict.Same same -> List.of();
+          case CompactionRule.Verdict.Incomplete incomplete -> List.of();
+          case CompactionRule.Verdict.Minority(var members) -> members;
+          case CompactionRule.Verdict.NoMajority noMajority -> List.of(WHOLE_CLUSTER);
+        };
+    if (!suspects.isEmpty()) {
+      log.atError()
+          .addKeyValue("leader-compaction-hash", own)
+          .addKeyValue("remote-peer-answers", said)
+          .addKeyValue("verdict", verdict)
+          .log("Detected compaction hash mismatch");
+      suspects.forEach(alarm::raise);
+    }
+    return !(verdict instanceof CompactionRule.Verdict.Incomplete);
+  }
+
+  private CompletableFuture<Void> linearizableRead() {
+    CompletableFuture<Void> read = new CompletableFuture<>();
+    reads.whenReady(
+        Runnable::run,
+        Need.EFFECT,
+        new LinearizableReads.Callback() {
+          @Override
+          public void ready() {
+            read.complete(null);
+          }
+
+          @Override
+          public void failed(ReadFailure failure) {
+            read.completeExceptionally(
+                new IllegalStateException("no linearizable read: " + failure));
+          }
+        });
+    return read;
+  }
+
+  /// Starts a check at regular intervals, unless the previous one is still running.
+  private static final class Round {
+    private final Duration interval;
+    private final Supplier<CompletableFuture<Void>> check;
+    private final AtomicBoolean isUnderWay = new AtomicBoolean();
+    private OptionalLong dueNanos = OptionalLong.empty(); // by the thread that ticks
+
+    Round(Duration interval, Supplier<CompletableFuture<Void>> check) {
+      this.interval = interval;
+      this.check = check;
+    }
+
+    /// The first interval begins with the first call of this method.
+    void beginIfDue(long nowNanos, boolean leads) {
+      if (interval.isZero()) {
+        return;
+      }
+      if (dueNanos.isEmpty()) {
+        dueNanos = OptionalLong.of(nowNanos + interval.toNanos());
+      }
+      if (nowNanos - dueNanos.getAsLong() < 0) {
+        return;
+      }
+      dueNanos = OptionalLong.of(nowNanos + interval.toNanos());
+      if (leads && isUnderWay.compareAndSet(false, true)) {
+        var unused =
+            check
+                .get()
+                .whenComplete(
+                    (result, failure) -> {
+                      isUnderWay.set(false);
+                      if (failure != null) {
+                        log.atWarn().setCause(failure).log("corruption check was not completed");
+                      }
+                    });
+      }
+    }
+  }
+}

@@ -1,0 +1,78 @@
+package io.kvorum.replica.maintenance;
+
+import io.kvorum.proto.etcd.LeaseGrantRequest;
+import io.kvorum.proto.etcd.PutRequest;
+import io.kvorum.proto.etcd.RequestOp;
+import io.kvorum.proto.etcd.TxnRequest;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
+
+/// Limits the size of this member's store (`--quota-backend-bytes`). Each member has its own quota.
+/// A member that exhausts it raises an alarm; only this alarm goes through the log. Commands that
+/// are proposed but not yet answered count as stored. Safe for any thread.
+public final class StorageQuota {
+  /// Used when the flag is 0.
+  public static final long DEFAULT_BYTES = 2L << 30;
+
+  private static final long PUT_OVERHEAD_BYTES = 256;
+  private static final long LEASE_BYTES = 64;
+
+  private final long quotaBytes;
+  private final LongSupplier storedBytes;
+  private final AtomicLong inFlightBytes = new AtomicLong();
+
+  /// Creates a quota from the value of the flag: 0 means the default, and a negative value no
+  /// limit.
+  public StorageQuota(long flagBytes, LongSupplier storedBytes) {
+    this.quotaBytes = flagBytes == 0 ? DEFAULT_BYTES : flagBytes;
+    this.storedBytes = storedBytes;
+  }
+
+  /// Estimates how many bytes a request adds to the store, by etcd's formula (spec/api.md §3.6).
+  public static long costOf(PutRequest request) {
+    return PUT_OVERHEAD_BYTES + request.getKey().size() + request.getValue().size();
+  }
+
+  public static long costOf(LeaseGrantRequest request) {
+    return LEASE_BYTES;
+  }
+
+  /// Returns the cost of the more expensive branch, nested transactions included. The parser has
+  /// limited their depth, so the recursion is safe.
+  public static long costOf(TxnRequest request) {
+    return Math.max(costOf(request.getSuccessList()), costOf(request.getFailureList()));
+  }
+
+  private static long costOf(List<RequestOp> operations) {
+    long bytes = 0;
+    for (RequestOp operation : operations) {
+      if (operation.hasRequestPut()) {
+        bytes += costOf(operation.getRequestPut());
+      } else if (operation.hasRequestTxn()) {
+        bytes += costOf(operation.getRequestTxn());
+      }
+    }
+    return bytes;
+  }
+
+  /// Whether a request of this cost still fits. A request that costs nothing always fits.
+  public boolean hasRoomFor(long costBytes) {
+    return costBytes == 0
+        || quotaBytes < 0
+        || storedBytes.getAsLong() + inFlightBytes.get() + costBytes < quotaBytes;
+  }
+
+  public void proposed(long costBytes) {
+    inFlightBytes.addAndGet(costBytes);
+  }
+
+  public void answered(long costBytes) {
+    inFlightBytes.addAndGet(-costBytes);
+  }
+
+  /// The quota in force; negative if there is none.
+  public long quotaBytes() {
+    return quotaBytes;
+  }
+}

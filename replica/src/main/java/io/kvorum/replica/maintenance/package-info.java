@@ -1,0 +1,8 @@
+/// Alarms, the storage quota, automatic compaction and corruption checks (etcd API: Maintenance).
+///
+/// [AlarmCommands] runs on the apply thread. [ScheduledCompactions] and [CorruptionChecks] are
+/// driven by the member's timer and act only on the leader (decision 14).
+@NullMarked
+package io.kvorum.replica.maintenance;
+
+import org.jspecify.annotations.NullMarked;

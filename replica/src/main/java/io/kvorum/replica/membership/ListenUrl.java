@@ -1,0 +1,147 @@
+package io.kvorum.replica.membership;
+
+import java.net.URI;
+import java.net.URISyntaxException;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.TreeSet;
+
+/// A URL to listen on, or to tell others. `text` is the URL as the operator wrote it: the member
+/// list shows it, and ids are derived from it.
+///
+/// For `unix` and `unixs`, `host` is the whole path of the socket, and `port` is 0.
+public record ListenUrl(Scheme scheme, String host, int port, String text)
+    implements Comparable<ListenUrl> {
+  private static final int MAX_PORT = 65_535;
+
+  /// The transports a URL may name.
+  public enum Scheme {
+    HTTP,
+    HTTPS,
+    UNIX,
+    UNIXS;
+
+    public boolean isEncrypted() {
+      return this == HTTPS || this == UNIXS;
+    }
+
+    public boolean isSocketFile() {
+      return this == UNIX || this == UNIXS;
+    }
+
+    @Override
+    public String toString() {
+      return name().toLowerCase(Locale.ROOT);
+    }
+  }
+
+  /// Thrown for a text that is not a URL to listen on. The message is etcd's.
+  public static final class BadUrl extends Exception {
+    BadUrl(String message) {
+      super(message);
+    }
+  }
+
+  /// Whether `text` is a single valid URL.
+  public static boolean isUrl(String text) {
+    try {
+      of(text);
+      return true;
+    } catch (BadUrl bad) {
+      return false;
+    }
+  }
+
+  /// Why `text` is no list of URLs, in etcd's words; empty if it is one.
+  public static Optional<String> problemWith(String text) {
+    try {
+      listOf(text);
+      return Optional.empty();
+    } catch (BadUrl bad) {
+      return Optional.of(String.valueOf(bad.getMessage()));
+    }
+  }
+
+  /// Parses URLs that are separated by commas; an empty text is an empty list. The result is sorted
+  /// and has no duplicates.
+  public static List<ListenUrl> listOf(String text) throws BadUrl {
+    TreeSet<ListenUrl> urls = new TreeSet<>();
+    if (!text.isEmpty()) {
+      for (String part : text.split(",", -1)) {
+        urls.add(of(part.strip()));
+      }
+    }
+    return List.copyOf(urls);
+  }
+
+  /// Parses one URL, which must not have a path.
+  public static ListenUrl of(String text) throws BadUrl {
+    int colon = text.indexOf("://");
+    if (colon < 0) {
+      throw new BadUrl("URL scheme must be http, https, unix, or unixs: " + text);
+    }
+    return switch (text.substring(0, colon).toLowerCase(Locale.ROOT)) {
+      case "http" -> network(Scheme.HTTP, text);
+      case "https" -> network(Scheme.HTTPS, text);
+      case "unix" -> socketFile(Scheme.UNIX, text, colon);
+      case "unixs" -> socketFile(Scheme.UNIXS, text, colon);
+      default -> throw new BadUrl("URL scheme must be http, https, unix, or unixs: " + text);
+    };
+  }
+
+  private static ListenUrl socketFile(Scheme scheme, String text, int colon) throws BadUrl {
+    String path = text.substring(colon + 3);
+    if (path.isEmpty()) {
+      throw new BadUrl("URL address does not have the form \"host:port\": " + text);
+    }
+    return new ListenUrl(scheme, path, 0, text);
+  }
+
+  private static ListenUrl network(Scheme scheme, String text) throws BadUrl {
+    URI uri;
+    try {
+      uri = new URI(text);
+    } catch (URISyntaxException e) {
+      throw new BadUrl("parse \"" + text + "\": " + e.getReason());
+    }
+    String authority = uri.getRawAuthority();
+    int colon = authority == null ? -1 : authority.lastIndexOf(':');
+    int start = authority == null ? 0 : authority.lastIndexOf('@') + 1;
+    if (authority == null || colon <= start || authority.endsWith("]")) {
+      throw new BadUrl("URL address does not have the form \"host:port\": " + text);
+    }
+    if (uri.getRawPath() != null && !uri.getRawPath().isEmpty()) {
+      throw new BadUrl("URL must not contain a path: " + text);
+    }
+    String host = authority.substring(start, colon);
+    String bareHost =
+        host.startsWith("[") ? host.substring(1, host.length() - 1).replace("%25", "%") : host;
+    return new ListenUrl(scheme, bareHost, port(authority.substring(colon + 1), text), text);
+  }
+
+  private static int port(String digits, String text) throws BadUrl {
+    if (!digits.matches("[0-9]{1,5}") || Integer.parseInt(digits) > MAX_PORT) {
+      throw new BadUrl("URL address does not have the form \"host:port\": " + text);
+    }
+    return Integer.parseInt(digits);
+  }
+
+  /// `host:port`, or the path of the socket file.
+  public String address() {
+    if (scheme.isSocketFile()) {
+      return host;
+    }
+    return (host.contains(":") ? "[" + host + "]" : host) + ":" + port;
+  }
+
+  @Override
+  public int compareTo(ListenUrl other) {
+    return text.compareTo(other.text);
+  }
+
+  @Override
+  public String toString() {
+    return text;
+  }
+}

@@ -1,0 +1,247 @@
+package io.kvorum.replica.membership;
+
+import io.kvorum.proto.command.ClusterVersion;
+import io.kvorum.proto.command.MemberAddresses;
+import io.kvorum.proto.command.MemberAttributes;
+import io.kvorum.proto.command.MemberChange;
+import io.kvorum.proto.storage.Member;
+import io.kvorum.proto.storage.Membership;
+import io.kvorum.replica.command.ApiVersion;
+import io.kvorum.replica.command.ApplyResult;
+import io.kvorum.replica.command.Execution;
+import io.kvorum.replica.command.FeatureLevel;
+import io.kvorum.replica.command.MembershipRefusal;
+import io.kvorum.replica.command.ProgramOutdated;
+import io.kvorum.replica.command.Rejection;
+import io.kvorum.replica.state.ClusterState;
+import io.kvorum.replica.state.StoredFact;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+
+/// Executes the commands that change the members, their attributes and the cluster version.
+///
+/// Owned by the thread `apply`.
+public final class MembershipCommands {
+  private Membership membership;
+  private Optional<io.kvorum.proto.storage.ClusterVersion> version;
+
+  public MembershipCommands(ClusterState initial) {
+    this.membership = initial.membership();
+    this.version = initial.version();
+  }
+
+  public Membership membership() {
+    return membership;
+  }
+
+  public Optional<io.kvorum.proto.storage.ClusterVersion> version() {
+    return version;
+  }
+
+  /// Stores the name and the client URLs that a member has announced. If the member was removed in
+  /// the meantime, nothing changes.
+  public ApplyResult execute(MemberAttributes attributes, Execution execution) {
+    find(attributes.getMemberId())
+        .ifPresent(
+            member ->
+                store(
+                    with(
+                        member.toBuilder()
+                            .setName(attributes.getName())
+                            .clearClientUrls()
+                            .addAllClientUrls(attributes.getClientUrlsList())
+                            .build()),
+                    execution));
+    return new ApplyResult.Applied(MemberAttributes.getDefaultInstance(), execution.batch().head());
+  }
+
+  /// Stores the peer URLs of a member.
+  public ApplyResult execute(MemberAddresses addresses, Execution execution) {
+    Optional<Member> member = find(addresses.getMemberId());
+    if (member.isEmpty()) {
+      return refused(MembershipRefusal.MEMBER_NOT_FOUND);
+    }
+    if (isTaken(addresses.getPeerUrlsList(), addresses.getMemberId())) {
+      return refused(MembershipRefusal.PEER_URL_EXISTS);
+    }
+    store(
+        with(
+            member.get().toBuilder()
+                .clearPeerUrls()
+                .addAllPeerUrls(addresses.getPeerUrlsList())
+                .build()),
+        execution);
+    return applied(execution);
+  }
+
+  /// Adds, removes or promotes a member, or makes one member the only one. The members may have
+  /// changed since the change was proposed, so it is checked again here. If it is refused, nothing
+  /// changes.
+  public ApplyResult execute(MemberChange change, Execution execution) {
+    Optional<MembershipRefusal> refusal = refusal(change);
+    if (refusal.isPresent()) {
+      return refused(refusal.get());
+    }
+    store(
+        switch (change.getChangeCase()) {
+          case ADDED -> with(memberOf(change.getAdded()));
+          case REMOVED -> without(change.getRemoved());
+          case PROMOTED ->
+              with(find(change.getPromoted()).orElseThrow().toBuilder().setLearner(false).build());
+          case ALONE -> with(change.getAlone());
+          case CHANGE_NOT_SET ->
+              throw new ProgramOutdated(
+                  "entry " + execution.entry() + " changes the membership in an unknown way");
+        },
+        execution);
+    return applied(execution);
+  }
+
+  /// Stores the version that the cluster has reached. Neither it nor the level ever falls.
+  public ApplyResult execute(ClusterVersion request, Execution execution) {
+    FeatureLevel.check(request.getFeatureLevel());
+    ClusterVersion reached = version.map(before -> higher(before, request)).orElse(request);
+    var stored =
+        io.kvorum.proto.storage.ClusterVersion.newBuilder()
+            .setVersion(ClusterState.FORMAT)
+            .setClusterVersion(reached.getVersion())
+            .setFeatureLevel(reached.getFeatureLevel())
+            .build();
+    version = Optional.of(stored);
+    execution.batch().putMeta(StoredFact.CLUSTER_VERSION.key(), stored.toByteString());
+    return new ApplyResult.Applied(ClusterVersion.getDefaultInstance(), execution.batch().head());
+  }
+
+  private static ClusterVersion higher(
+      io.kvorum.proto.storage.ClusterVersion before, ClusterVersion request) {
+    Optional<ApiVersion> asked = ApiVersion.of(request.getVersion());
+    Optional<ApiVersion> known = ApiVersion.of(before.getClusterVersion());
+    boolean isHigher =
+        asked.isPresent() && (known.isEmpty() || asked.get().compareTo(known.get()) > 0);
+    return ClusterVersion.newBuilder()
+        .setVersion(isHigher ? request.getVersion() : before.getClusterVersion())
+        .setFeatureLevel(Math.max(before.getFeatureLevel(), request.getFeatureLevel()))
+        .build();
+  }
+
+  private Optional<MembershipRefusal> refusal(MemberChange change) {
+    return switch (change.getChangeCase()) {
+      case ADDED -> refusal(change.getAdded());
+      case REMOVED -> refusalToRemove(change.getRemoved());
+      case PROMOTED ->
+          find(change.getPromoted())
+              .map(
+                  member ->
+                      member.getLearner()
+                          ? Optional.<MembershipRefusal>empty()
+                          : Optional.of(MembershipRefusal.NOT_A_LEARNER))
+              .orElse(Optional.of(MembershipRefusal.MEMBER_NOT_FOUND));
+      case ALONE, CHANGE_NOT_SET -> Optional.empty();
+    };
+  }
+
+  private Optional<MembershipRefusal> refusal(MemberChange.Added added) {
+    if (find(added.getId()).isPresent() || membership.getRemovedList().contains(added.getId())) {
+      return Optional.of(MembershipRefusal.MEMBER_EXISTS);
+    }
+    if (isTaken(added.getPeerUrlsList(), added.getId())) {
+      return Optional.of(MembershipRefusal.PEER_URL_EXISTS);
+    }
+    long learners = membership.getMembersList().stream().filter(Member::getLearner).count();
+    return added.getLearner() && learners >= added.getMaxLearners()
+        ? Optional.of(MembershipRefusal.TOO_MANY_LEARNERS)
+        : Optional.empty();
+  }
+
+  private Optional<MembershipRefusal> refusalToRemove(long id) {
+    Optional<Member> member = find(id);
+    if (member.isEmpty()) {
+      return Optional.of(MembershipRefusal.MEMBER_NOT_FOUND);
+    }
+    boolean isLastVoter =
+        !member.get().getLearner()
+            && membership.getMembersList().stream().filter(other -> !other.getLearner()).count()
+                == 1;
+    return isLastVoter ? Optional.of(MembershipRefusal.NOT_ENOUGH_STARTED) : Optional.empty();
+  }
+
+  private Optional<Member> find(long id) {
+    return membership.getMembersList().stream().filter(member -> member.getId() == id).findFirst();
+  }
+
+  private boolean isTaken(List<String> peerUrls, long by) {
+    return membership.getMembersList().stream()
+        .filter(member -> member.getId() != by)
+        .anyMatch(member -> !Collections.disjoint(member.getPeerUrlsList(), peerUrls));
+  }
+
+  private static Member memberOf(MemberChange.Added added) {
+    return Member.newBuilder()
+        .setId(added.getId())
+        .addAllPeerUrls(added.getPeerUrlsList())
+        .setLearner(added.getLearner())
+        .build();
+  }
+
+  private Membership with(Member changed) {
+    List<Member> members = new ArrayList<>(membership.getMembersList());
+    members.removeIf(member -> member.getId() == changed.getId());
+    members.add(changed);
+    return ClusterState.withMembers(membership, members);
+  }
+
+  private Membership without(long id) {
+    List<Long> removed = new ArrayList<>(membership.getRemovedList());
+    removed.add(id);
+    removed.sort(Long::compareUnsigned);
+    List<Member> members = new ArrayList<>(membership.getMembersList());
+    members.removeIf(member -> member.getId() == id);
+    return ClusterState.withMembers(membership, members).toBuilder()
+        .clearRemoved()
+        .addAllRemoved(removed)
+        .build();
+  }
+
+  /// Returns a membership in which this member is the only one, with a vote. All other members
+  /// count as removed. If the cluster had removed this member before, it belongs to it again,
+  /// because from now on its own log is the log of the cluster.
+  private Membership with(MemberChange.Alone alone) {
+    Member only =
+        find(alone.getId())
+            .orElseGet(
+                () ->
+                    Member.newBuilder()
+                        .setId(alone.getId())
+                        .addAllPeerUrls(alone.getPeerUrlsList())
+                        .build())
+            .toBuilder()
+            .setLearner(false)
+            .build();
+    List<Long> removed = new ArrayList<>(membership.getRemovedList());
+    membership.getMembersList().forEach(member -> removed.add(member.getId()));
+    removed.removeIf(id -> id == only.getId());
+    removed.sort(Long::compareUnsigned);
+    return ClusterState.withMembers(membership, List.of(only)).toBuilder()
+        .clearRemoved()
+        .addAllRemoved(removed)
+        .build();
+  }
+
+  private void store(Membership changed, Execution execution) {
+    if (!changed.equals(membership)) {
+      membership = changed;
+      execution.batch().putMeta(StoredFact.MEMBERSHIP.key(), changed.toByteString());
+    }
+  }
+
+  private static ApplyResult refused(MembershipRefusal refusal) {
+    return new ApplyResult.Rejected(new Rejection.Membership(refusal));
+  }
+
+  /// The result contains no members. The service reads them from the published [ClusterState].
+  private static ApplyResult applied(Execution execution) {
+    return new ApplyResult.Applied(MemberChange.getDefaultInstance(), execution.batch().head());
+  }
+}

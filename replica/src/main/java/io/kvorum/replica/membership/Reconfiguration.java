@@ -1,0 +1,182 @@
+package io.kvorum.replica.membership;
+
+import io.kvorum.proto.command.MemberChange;
+import io.kvorum.proto.storage.Member;
+import io.kvorum.raft.membership.MemberId;
+import io.kvorum.raft.node.RaftStatus;
+import io.kvorum.replica.command.MembershipRefusal;
+import io.kvorum.replica.peer.Connections;
+import io.kvorum.replica.state.ClusterState;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Supplier;
+
+/// Checks changes of the membership before they are proposed, so that none costs the cluster its
+/// quorum (spec/operations.md §5.6). When a change is applied, the state machine repeats the checks
+/// that depend on the log alone.
+///
+/// Safe for any thread.
+public final class Reconfiguration {
+  /// How long a member must have been connected to count as healthy.
+  private static final Duration HEALTHY = Duration.ofSeconds(5);
+
+  /// A learner that has been disconnected for so long no longer counts against the limit on
+  /// learners. The limit exists because the leader sends data to each of them; this one gets none,
+  /// and may never return.
+  private static final Duration GONE = Duration.ofMinutes(1);
+
+  /// The share of the leader's log, in percent, that a learner must hold before it may vote.
+  private static final int READY_PERCENT = 90;
+
+  private final MemberId self;
+  private final ReconfigurationChecks checks;
+  private final int maxLearners;
+  private final Supplier<ClusterState> cluster;
+  private final Connections connections;
+
+  public Reconfiguration(
+      MemberId self,
+      ReconfigurationChecks checks,
+      int maxLearners,
+      Supplier<ClusterState> cluster,
+      Connections connections) {
+    this.self = self;
+    this.checks = checks;
+    this.maxLearners = maxLearners;
+    this.cluster = cluster;
+    this.connections = connections;
+  }
+
+  /// Returns why members must not have these peer URLs; empty if they may.
+  public static Optional<MembershipRefusal> ofUrls(List<String> peerUrls) {
+    return peerUrls.isEmpty() || !peerUrls.stream().allMatch(ListenUrl::isUrl)
+        ? Optional.of(MembershipRefusal.BAD_URLS)
+        : Optional.empty();
+  }
+
+  /// Returns the change that adds a member.
+  public MemberChange addition(List<String> peerUrls, boolean isLearner, long unixSeconds) {
+    List<String> sorted = peerUrls.stream().sorted().distinct().toList();
+    return MemberChange.newBuilder()
+        .setAdded(
+            MemberChange.Added.newBuilder()
+                .setId(MemberIds.ofAdded(sorted, unixSeconds).value())
+                .addAllPeerUrls(sorted)
+                .setLearner(isLearner)
+                .setMaxLearners(maxLearners + goneLearners()))
+        .build();
+  }
+
+  private int goneLearners() {
+    return (int)
+        cluster.get().membership().getMembersList().stream()
+            .filter(Member::getLearner)
+            .filter(member -> connections.isMissingFor(new MemberId(member.getId()), GONE))
+            .count();
+  }
+
+  /// Returns why the change must not be proposed now; empty if it may.
+  public Optional<MembershipRefusal> refusal(MemberChange change) {
+    return switch (change.getChangeCase()) {
+      case ADDED -> ofAddition(change.getAdded());
+      case REMOVED -> ofRemoval(change.getRemoved());
+      case PROMOTED -> ofPromotion(change.getPromoted());
+      case ALONE, CHANGE_NOT_SET -> Optional.empty(); // no request leads to it
+    };
+  }
+
+  private Optional<MembershipRefusal> ofAddition(MemberChange.Added added) {
+    if (checks == ReconfigurationChecks.OFF) {
+      return Optional.empty();
+    }
+    List<Member> voters = voters();
+    if (voters.size() == 1 && (added.getLearner() || started(voters) == 1)) {
+      return Optional.empty(); // otherwise it could never get a second member
+    }
+    int grownMajority = majorityOf(voters.size() + 1);
+    if (!added.getLearner() && started(voters) < grownMajority) {
+      return Optional.of(MembershipRefusal.NOT_ENOUGH_STARTED);
+    }
+    // A learner will soon become a voter, so it is already counted as one here.
+    return healthy(voters) < grownMajority
+        ? Optional.of(MembershipRefusal.UNHEALTHY)
+        : Optional.empty();
+  }
+
+  private Optional<MembershipRefusal> ofRemoval(long id) {
+    Optional<Member> leaving = find(id);
+    if (leaving.isEmpty()) {
+      return Optional.of(MembershipRefusal.MEMBER_NOT_FOUND);
+    }
+    if (checks == ReconfigurationChecks.OFF || leaving.get().getLearner()) {
+      return Optional.empty();
+    }
+    List<Member> voters = voters();
+    List<Member> staying = voters.stream().filter(member -> member.getId() != id).toList();
+    if (started(staying) < majorityOf(staying.size())) {
+      return Optional.of(MembershipRefusal.NOT_ENOUGH_STARTED);
+    }
+    MemberId member = new MemberId(id);
+    boolean isDown = !member.equals(self) && connections.upTime(member).isEmpty();
+    return !isDown && healthy(voters) - 1 < majorityOf(staying.size())
+        ? Optional.of(MembershipRefusal.UNHEALTHY)
+        : Optional.empty();
+  }
+
+  private Optional<MembershipRefusal> ofPromotion(long id) {
+    if (find(id).isEmpty()) {
+      return Optional.of(MembershipRefusal.MEMBER_NOT_FOUND);
+    }
+    List<Member> voters = voters();
+    return checks == ReconfigurationChecks.STRICT
+            && started(voters) + 1 < majorityOf(voters.size() + 1)
+        ? Optional.of(MembershipRefusal.NOT_ENOUGH_STARTED)
+        : Optional.empty();
+  }
+
+  /// Returns why the leader must not propose this change; empty if it may. Only the leader can
+  /// tell, because only it knows how much of the log the other members hold.
+  ///
+  /// @param matched the last index of the leader's log that each other member holds
+  public static Optional<MembershipRefusal> ofLeader(
+      MemberChange change, RaftStatus leader, Map<MemberId, Long> matched) {
+    if (!change.hasPromoted()) {
+      return Optional.empty();
+    }
+    MemberId promoted = new MemberId(change.getPromoted());
+    long holds =
+        promoted.equals(leader.self()) ? leader.lastIndex() : matched.getOrDefault(promoted, 0L);
+    return holds * 100 < leader.lastIndex() * READY_PERCENT
+        ? Optional.of(MembershipRefusal.LEARNER_NOT_READY)
+        : Optional.empty();
+  }
+
+  private List<Member> voters() {
+    return cluster.get().membership().getMembersList().stream()
+        .filter(member -> !member.getLearner())
+        .toList();
+  }
+
+  private Optional<Member> find(long id) {
+    return cluster.get().membership().getMembersList().stream()
+        .filter(member -> member.getId() == id)
+        .findFirst();
+  }
+
+  private static long started(List<Member> members) {
+    return members.stream().filter(member -> !member.getName().isEmpty()).count();
+  }
+
+  private long healthy(List<Member> members) {
+    return members.stream()
+        .map(member -> new MemberId(member.getId()))
+        .filter(member -> member.equals(self) || connections.isConnectedFor(member, HEALTHY))
+        .count();
+  }
+
+  private static int majorityOf(int members) {
+    return members / 2 + 1;
+  }
+}

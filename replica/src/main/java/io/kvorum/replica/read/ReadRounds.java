@@ -1,0 +1,119 @@
+package io.kvorum.replica.read;
+
+import io.kvorum.raft.membership.MemberId;
+import io.kvorum.replica.proposal.LoopTasks;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+
+/// Groups reads into ReadIndex rounds: one request to the leader covers all reads of a round.
+///
+/// Only one round is outstanding. Reads that arrive meanwhile join the next one, because a round
+/// covers only reads that arrived before it was asked for (raft-RI2). When a method returns a
+/// token, the caller must ask for that round once it has released its lock.
+///
+/// Not safe for threads: [LinearizableReads] guards it.
+final class ReadRounds {
+  private record Round(
+      long token, long askedNanos, Optional<MemberId> leader, List<PendingRead> reads) {}
+
+  private List<PendingRead> joining = new ArrayList<>();
+  private Optional<Round> outstanding = Optional.empty();
+  private Optional<MemberId> leader = Optional.empty();
+  private long nextToken;
+
+  ReadRounds(long firstToken) {
+    this.nextToken = firstToken;
+  }
+
+  OptionalLong join(PendingRead read, long nowNanos) {
+    joining.add(read);
+    return askIfIdle(nowNanos);
+  }
+
+  /// Removes and returns the reads of the round with this token; none if that round is no longer
+  /// outstanding.
+  List<PendingRead> take(long token) {
+    if (outstanding.filter(round -> round.token() == token).isEmpty()) {
+      return List.of();
+    }
+    return takeOutstanding();
+  }
+
+  /// No answer to the round will come. If there was a leader to ask, the reads of the round fail.
+  /// Otherwise they join the next round, which waits for a leader.
+  void aborted(long token, LoopTasks tasks) {
+    boolean asked =
+        outstanding
+            .filter(round -> round.token() == token)
+            .filter(round -> round.leader().isPresent())
+            .isPresent();
+    List<PendingRead> reads = take(token);
+    if (asked) {
+      reads.forEach(read -> read.fail(ReadFailure.LEADER_CHANGED, tasks));
+    } else {
+      joining.addAll(reads);
+    }
+  }
+
+  /// Fails the reads for which another leader was asked. Reads that waited for a leader are asked
+  /// for now.
+  OptionalLong leaderChanged(Optional<MemberId> newLeader, long nowNanos, LoopTasks tasks) {
+    if (leader.equals(newLeader)) {
+      return OptionalLong.empty();
+    }
+    leader = newLeader;
+    if (newLeader.isEmpty()) {
+      return OptionalLong.empty();
+    }
+    boolean askedOfAnother =
+        outstanding
+            .flatMap(Round::leader)
+            .filter(asked -> !leader.equals(Optional.of(asked)))
+            .isPresent();
+    if (askedOfAnother) {
+      takeOutstanding().forEach(read -> read.fail(ReadFailure.LEADER_CHANGED, tasks));
+    } else {
+      joining.addAll(takeOutstanding());
+    }
+    return askIfIdle(nowNanos);
+  }
+
+  /// Repeats the round if its answer is overdue, and starts one if reads wait for it.
+  OptionalLong retry(long retryNanos, long nowNanos) {
+    if (outstanding.filter(round -> nowNanos - round.askedNanos() >= retryNanos).isPresent()) {
+      joining.addAll(takeOutstanding());
+    }
+    return askIfIdle(nowNanos);
+  }
+
+  /// Starts the next round if reads wait for it and none is outstanding.
+  OptionalLong askIfIdle(long nowNanos) {
+    if (outstanding.isPresent() || joining.isEmpty()) {
+      return OptionalLong.empty();
+    }
+    Round round = new Round(nextToken++, nowNanos, leader, joining);
+    joining = new ArrayList<>();
+    outstanding = Optional.of(round);
+    return OptionalLong.of(round.token());
+  }
+
+  void failOverdue(long timeoutNanos, long nowNanos, LoopTasks tasks) {
+    joining.removeIf(read -> read.failIfOverdue(timeoutNanos, nowNanos, tasks));
+    outstanding.ifPresent(
+        round -> round.reads().removeIf(read -> read.failIfOverdue(timeoutNanos, nowNanos, tasks)));
+  }
+
+  void failAll(ReadFailure failure, LoopTasks tasks) {
+    takeOutstanding().forEach(read -> read.fail(failure, tasks));
+    joining.forEach(read -> read.fail(failure, tasks));
+    joining.clear();
+  }
+
+  private List<PendingRead> takeOutstanding() {
+    List<PendingRead> reads = outstanding.map(Round::reads).orElse(List.of());
+    outstanding = Optional.empty();
+    return reads;
+  }
+}

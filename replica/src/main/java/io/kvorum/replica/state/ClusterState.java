@@ -1,0 +1,112 @@
+package io.kvorum.replica.state;
+
+import com.google.protobuf.ByteString;
+import io.kvorum.invariant.InvariantViolation;
+import io.kvorum.mvcc.ApplyBatch;
+import io.kvorum.proto.storage.ClusterVersion;
+import io.kvorum.proto.storage.Member;
+import io.kvorum.proto.storage.Membership;
+import io.kvorum.raft.membership.Configuration;
+import io.kvorum.raft.membership.MemberId;
+import io.kvorum.replica.command.FeatureLevel;
+import io.kvorum.replica.command.ProgramOutdated;
+import java.nio.ByteBuffer;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.function.Function;
+
+/// The replicated state other than keys and leases, as published after a batch. Immutable.
+///
+/// @param membership the members, sorted by id
+/// @param version the version that all members have reached; empty until one is set
+public record ClusterState(Alarms alarms, Membership membership, Optional<ClusterVersion> version) {
+  /// The storage format version of the membership and cluster version records.
+  public static final int FORMAT = 1;
+
+  private static final Comparator<Member> BY_ID =
+      (a, b) -> Long.compareUnsigned(a.getId(), b.getId());
+
+  /// Loads the state from a store.
+  ///
+  /// @param meta looks up a metadata record of the store by key
+  /// @throws InvariantViolation if a record is missing or corrupt
+  /// @throws ProgramOutdated if a record was written by a newer release
+  public static ClusterState stored(Function<String, Optional<ByteString>> meta) {
+    Membership membership =
+        meta.apply(StoredFact.MEMBERSHIP.key())
+            .map(bytes -> StoredFact.MEMBERSHIP.parse(bytes, Membership.parser()))
+            .orElseThrow(() -> new InvariantViolation("the store was never bootstrapped"));
+    StoredFact.MEMBERSHIP.checkFormat(membership.getVersion(), FORMAT);
+    Optional<ClusterVersion> version =
+        meta.apply(StoredFact.CLUSTER_VERSION.key())
+            .map(bytes -> StoredFact.CLUSTER_VERSION.parse(bytes, ClusterVersion.parser()));
+    version.ifPresent(
+        stored -> {
+          StoredFact.CLUSTER_VERSION.checkFormat(stored.getVersion(), FORMAT);
+          FeatureLevel.check(stored.getFeatureLevel());
+        });
+    Alarms alarms = meta.apply(StoredFact.ALARMS.key()).map(Alarms::decode).orElse(Alarms.NONE);
+    return new ClusterState(alarms, membership, version);
+  }
+
+  /// Returns a copy of `membership` with the given members, sorted by ID.
+  public static Membership withMembers(Membership membership, List<Member> members) {
+    return membership.toBuilder()
+        .clearMembers()
+        .addAllMembers(members.stream().sorted(BY_ID).toList())
+        .build();
+  }
+
+  /// Returns the Raft configuration that follows from the membership. At index 0 it is empty: a
+  /// member that is joining knows the addresses of its peers, but does not know yet who votes.
+  public Configuration configurationAt(long appliedIndex) {
+    return appliedIndex == 0 ? Configuration.EMPTY : votersOf(membership.getMembersList());
+  }
+
+  /// Returns the configuration in which all members vote that are not learners.
+  public static Configuration votersOf(List<Member> members) {
+    return Configuration.of(ids(members, false), ids(members, true));
+  }
+
+  private static List<MemberId> ids(List<Member> members, boolean learners) {
+    return members.stream()
+        .filter(member -> member.getLearner() == learners)
+        .map(member -> new MemberId(member.getId()))
+        .toList();
+  }
+
+  /// Whether this is a member without a vote.
+  public boolean isLearner(MemberId member) {
+    return membership.getMembersList().stream()
+        .anyMatch(known -> known.getId() == member.value() && known.getLearner());
+  }
+
+  /// Whether this member was removed. The cluster never accepts its id again.
+  public boolean isRemoved(MemberId member) {
+    return membership.getRemovedList().contains(member.value());
+  }
+
+  /// Writes the state of a new cluster, which consists of its members. It must be the same on all
+  /// members.
+  public static void found(ApplyBatch batch, List<Member> members) {
+    Membership empty = Membership.newBuilder().setVersion(FORMAT).build();
+    batch.putMeta(StoredFact.MEMBERSHIP.key(), withMembers(empty, members).toByteString());
+  }
+
+  /// Records the backup that a new cluster is restored from. Snapshots carry it to other members.
+  public static void putBackupFingerprint(ApplyBatch batch, long fingerprint) {
+    batch.putMeta(
+        StoredFact.BACKUP_FINGERPRINT.key(),
+        ByteString.copyFrom(ByteBuffer.allocate(Long.BYTES).putLong(fingerprint).flip()));
+  }
+
+  /// Identifies the backup that the state of a store descends from; empty if there is none.
+  public static OptionalLong backupFingerprint(Function<String, Optional<ByteString>> facts) {
+    return facts
+        .apply(StoredFact.BACKUP_FINGERPRINT.key())
+        .map(bytes -> OptionalLong.of(bytes.asReadOnlyByteBuffer().getLong()))
+        .orElse(OptionalLong.empty());
+  }
+}

@@ -1,0 +1,22 @@
+package io.kvorum.replica;
+
+import io.kvorum.replica.lease.LeaseFailure;
+import io.kvorum.replica.lease.Lessor;
+import java.util.ArrayList;
+import java.util.List;
+
+/// Remembers how lease requests end.
+public final class LeaseOutcomes<T> implements Lessor.Callback<T> {
+  /// Answers and failures, in order.
+  public final List<Object> all = new ArrayList<>();
+
+  @Override
+  public void answered(T answer) {
+    all.add(answer);
+  }
+
+  @Override
+  public void failed(LeaseFailure failure) {
+    all.add(failure);
+  }
+}

@@ -1,0 +1,357 @@
+package io.kvorum.replica.apply;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import io.kvorum.invariant.InvariantViolation;
+import io.kvorum.lease.KeepAliveResult;
+import io.kvorum.lease.LeaseId;
+import io.kvorum.mvcc.MvccStore;
+import io.kvorum.proto.command.LogCommand;
+import io.kvorum.proto.etcd.Compare;
+import io.kvorum.proto.etcd.DeleteRangeRequest;
+import io.kvorum.proto.etcd.LeaseGrantRequest;
+import io.kvorum.proto.etcd.LeaseRevokeRequest;
+import io.kvorum.proto.etcd.PutRequest;
+import io.kvorum.proto.etcd.TxnRequest;
+import io.kvorum.raft.Entry;
+import io.kvorum.raft.EntryId;
+import io.kvorum.raft.EntryKind;
+import io.kvorum.raft.SnapshotMarker;
+import io.kvorum.raft.membership.Configuration;
+import io.kvorum.raft.membership.MemberId;
+import io.kvorum.replica.Statuses;
+import io.kvorum.replica.command.ApplyResult;
+import io.kvorum.replica.command.ProposalId.Proposer;
+import io.kvorum.replica.command.Requester;
+import io.kvorum.replica.lease.LeaseFailure;
+import io.kvorum.replica.lease.Lessor;
+import io.kvorum.replica.lease.LocalLessor;
+import io.kvorum.replica.proposal.ApplyBacklog;
+import io.kvorum.replica.proposal.ProposalFailure;
+import io.kvorum.replica.proposal.ProposalLimits;
+import io.kvorum.replica.proposal.Proposals;
+import io.kvorum.replica.read.LinearizableReads;
+import io.kvorum.replica.read.ReadLimits;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Named;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/// Tests the real thread `apply` with entries and requests. The log commits every proposal
+/// immediately.
+@Timeout(30)
+class ApplierTest {
+  private static final MemberId MEMBER_5 = new MemberId(5);
+  private static final long TERM = 3;
+  private static final long LONG_TTL = 9_000_000;
+
+  @TempDir Path directory;
+
+  private final ApplyBacklog backlog = new ApplyBacklog();
+  private final ToldApplied told = new ToldApplied(_ -> installCheckpoint());
+  private final Statuses status = new Statuses(MEMBER_5);
+  private MvccStore store;
+  private Proposals proposals;
+  private Applier applier;
+  private LinearizableReads reads;
+  private LocalLessor lessor;
+  private long lastIndex;
+  private final AtomicLong skewNanos = new AtomicLong();
+
+  /// How far the applier's clock jumps each time it is read. This makes any command slow.
+  private volatile long nanosPerReading;
+
+  private volatile Runnable committed = () -> {};
+
+  /// Runs an action of the test on the thread `apply`, between two batches.
+  private final class CommitMeter implements ApplyMeter {
+    @Override
+    public void executed(LogCommand command, ApplyResult result, long nanos) {}
+
+    @Override
+    public void committed(long nanos) {
+      committed.run();
+    }
+  }
+
+  @BeforeEach
+  void start() {
+    store = Workbench.openFounded(directory.resolve("db"));
+    proposals =
+        new Proposals(
+            new Proposer(MEMBER_5, 1),
+            ProposalLimits.of(Duration.ofSeconds(1)),
+            (_, _, payload) -> commit(payload),
+            backlog,
+            System::nanoTime);
+    applier =
+        new Applier(
+            store,
+            proposals,
+            told,
+            new CommitMeter(),
+            ApplyLimits.of(Duration.ofSeconds(1), Duration.ofSeconds(7)).withBatch(2, 1 << 20),
+            () -> System.nanoTime() + skewNanos.addAndGet(nanosPerReading));
+    reads =
+        new LinearizableReads(
+            this::confirm,
+            applier.appliedIndex(),
+            ReadLimits.of(Duration.ofSeconds(7)),
+            System::nanoTime,
+            1);
+    lessor = applier.lessor(status, reads::whenReady);
+    status.lead(TERM);
+    applier.start();
+  }
+
+  /// Confirms every read immediately, as if a quorum had answered.
+  private boolean confirm(long token) {
+    reads.readIndexReady(token, lastIndex);
+    return true;
+  }
+
+  private void installCheckpoint() {
+    var _ = store.install(directory.resolve("checkpoint"));
+  }
+
+  @AfterEach
+  void stop() {
+    applier.close();
+    store.close();
+  }
+
+  @Test
+  void manyCommands_submitted_areAllAnsweredInOrder() {
+    List<CompletableFuture<ApplyResult>> answers =
+        java.util.stream.IntStream.range(0, 25).mapToObj(i -> submit(put("k" + i))).toList();
+
+    List<Long> revisions =
+        answers.stream().map(answer -> ((ApplyResult.Applied) answer.join()).revision()).toList();
+
+    assertThat(revisions).isSorted().hasSize(25).startsWith(2L).endsWith(26L);
+    applier.close();
+    assertThat(told.all.getLast()).isEqualTo(new ToldApplied.Told.Applied(25));
+    assertThat(backlog.bytes()).isZero();
+  }
+
+  @Test
+  void snapshot_handedOverBehindEntries_isInstalledAfterThem() {
+    try (MvccStore other = Workbench.openFounded(directory.resolve("other"))) {
+      var batch = other.newBatch();
+      var txn = batch.write();
+      var _ = txn.put(ByteString.copyFromUtf8("theirs"), ByteString.EMPTY, 0);
+      assertThat(txn.end()).isEqualTo(2);
+      var _ = batch.commit(40, 6);
+      other.checkpoint(directory.resolve("checkpoint"));
+    }
+    commit(ByteString.EMPTY);
+    commit(ByteString.EMPTY);
+
+    applier.install(
+        new SnapshotMarker(new EntryId(6, 40), Configuration.ofVoters(List.of(MEMBER_5))));
+    while (!told.all.contains(new ToldApplied.Told.Applied(40))) {
+      Thread.onSpinWait(); // Raft also waits here
+    }
+    applier.committed(List.of(new Entry(new EntryId(6, 41), EntryKind.NORMAL, ByteString.EMPTY)));
+
+    applier.close();
+    assertThat(told.failure).isNotDone();
+    assertThat(told.all)
+        .containsSubsequence(
+            new ToldApplied.Told.Applied(2),
+            new ToldApplied.Told.Applied(40),
+            new ToldApplied.Told.Applied(41));
+    assertThat(store.head()).isEqualTo(2);
+  }
+
+  @Test
+  void leaderElected_firstEntryApplied_keepAliveIsServed() {
+    applier.statusChanged(status.get());
+    commit(ByteString.EMPTY);
+    submit(
+            LogCommand.newBuilder()
+                .setLeaseGrant(LeaseGrantRequest.newBuilder().setID(7).setTTL(60)))
+        .join();
+    CompletableFuture<KeepAliveResult> answer = new CompletableFuture<>();
+
+    lessor.keepAlive(new LeaseId(7), Runnable::run, future(answer));
+
+    assertThat(answer.join()).isEqualTo(new KeepAliveResult.Renewed(60));
+  }
+
+  static Stream<Named<List<LogCommand.Builder>>> slowWork() {
+    TxnRequest.Builder compares = TxnRequest.newBuilder();
+    TxnRequest.Builder nested = TxnRequest.newBuilder();
+    TxnRequest.Builder deletes = TxnRequest.newBuilder();
+    TxnRequest.Builder gets = TxnRequest.newBuilder();
+    List<LogCommand.Builder> backlog = new ArrayList<>();
+    for (int i = 0; i < 128; i++) {
+      ByteString key = Workbench.bytes("k" + i);
+      compares.addCompare(exists(key).setRangeEnd(Workbench.bytes("l")));
+      nested.addSuccessBuilder().getRequestTxnBuilder().addCompare(exists(key));
+      deletes.addSuccessBuilder().getRequestDeleteRangeBuilder().setKey(key);
+      gets.addSuccessBuilder().getRequestRangeBuilder().setKey(key);
+      backlog.add(put("other" + i));
+    }
+    return Stream.of(
+        Named.of("large delete", List.of(deleteAll())),
+        Named.of("range compares", List.of(LogCommand.newBuilder().setTxn(compares))),
+        Named.of("nested compares", List.of(LogCommand.newBuilder().setTxn(nested))),
+        Named.of("small deletes", List.of(LogCommand.newBuilder().setTxn(deletes))),
+        Named.of("gets", List.of(LogCommand.newBuilder().setTxn(gets))),
+        Named.of("backlog", backlog));
+  }
+
+  private static Compare.Builder exists(ByteString key) {
+    return Compare.newBuilder().setKey(key).setResult(Compare.CompareResult.GREATER).setVersion(0);
+  }
+
+  @ParameterizedTest
+  @MethodSource("slowWork")
+  void slowWork_inProgress_keepAliveIsServedBeforeItEnds(List<LogCommand.Builder> work) {
+    grantLease7();
+
+    List<String> answers = answersAround(work, this::keepLease7Alive);
+
+    assertThat(answers).containsExactly(new KeepAliveResult.Renewed(LONG_TTL).toString(), "done");
+  }
+
+  @Test
+  void revokeInTheBacklog_keepAliveArrives_isNotRenewed() {
+    grantLease7();
+    List<LogCommand.Builder> work = new ArrayList<>(List.of(deleteAll()));
+    work.add(LogCommand.newBuilder().setLeaseRevoke(LeaseRevokeRequest.newBuilder().setID(7)));
+
+    List<String> answers = answersAround(work, this::keepLease7Alive);
+
+    while (answers.size() < 2) {
+      Thread.onSpinWait();
+    }
+    assertThat(answers).containsExactly("done", new KeepAliveResult.NotFound().toString());
+  }
+
+  private void grantLease7() {
+    applier.statusChanged(status.get());
+    LeaseGrantRequest.Builder grant = LeaseGrantRequest.newBuilder().setID(7).setTTL(LONG_TTL);
+    submit(LogCommand.newBuilder().setLeaseGrant(grant)).join();
+  }
+
+  private void keepLease7Alive(List<String> heard) {
+    CompletableFuture<KeepAliveResult> answer = new CompletableFuture<>();
+    var _ = answer.whenComplete((result, _) -> heard.add(String.valueOf(result)));
+    lessor.keepAlive(new LeaseId(7), Runnable::run, future(answer));
+  }
+
+  private static LogCommand.Builder deleteAll() {
+    return LogCommand.newBuilder()
+        .setDeleteRange(
+            DeleteRangeRequest.newBuilder()
+                .setKey(Workbench.bytes("k"))
+                .setRangeEnd(Workbench.bytes("l")));
+  }
+
+  /// Proposes puts of many keys, the work, and another put. Calls `ask` once the first puts are
+  /// committed, and returns the answers, including "done" for the last command of the work.
+  private List<String> answersAround(List<LogCommand.Builder> work, Consumer<List<String>> ask) {
+    List<String> heard = new CopyOnWriteArrayList<>();
+    CompletableFuture<Void> handedOver = new CompletableFuture<>();
+    CompletableFuture<Void> isBlocked = new CompletableFuture<>();
+    committed =
+        () -> {
+          if (store.liveKeys() > 0 && isBlocked.complete(null)) {
+            handedOver.join();
+            nanosPerReading = 1_000_000_000;
+            ask.accept(heard);
+          }
+        };
+    TxnRequest.Builder puts = TxnRequest.newBuilder();
+    for (int key = 0; key < 6_000; key++) {
+      puts.addSuccessBuilder().getRequestPutBuilder().setKey(Workbench.bytes("k" + key));
+    }
+
+    var _ = submit(LogCommand.newBuilder().setTxn(puts));
+    isBlocked.join();
+    CompletableFuture<Void> done =
+        work.stream().map(this::submit).toList().getLast().thenAccept(_ -> heard.add("done"));
+    var _ = submit(put("behind"));
+    handedOver.complete(null);
+    done.join();
+    return heard;
+  }
+
+  @Test
+  void damagedEntry_committed_stopsTheThreadAndIsReported() {
+    commit(ByteString.copyFromUtf8("\u0007\u0007"));
+
+    assertThat(told.failure.join()).isInstanceOf(InvariantViolation.class);
+  }
+
+  @Test
+  void closed_requestArrives_isStopped() {
+    applier.close();
+    CompletableFuture<KeepAliveResult> answer = new CompletableFuture<>();
+
+    lessor.keepAlive(new LeaseId(7), Runnable::run, future(answer));
+
+    assertThat(answer).isCompletedExceptionally();
+  }
+
+  private synchronized boolean commit(ByteString payload) {
+    applier.committed(
+        List.of(new Entry(new EntryId(TERM, ++lastIndex), EntryKind.NORMAL, payload)));
+    return true;
+  }
+
+  private CompletableFuture<ApplyResult> submit(LogCommand.Builder command) {
+    CompletableFuture<ApplyResult> answer = new CompletableFuture<>();
+    proposals.submit(
+        Requester.NOBODY,
+        command,
+        Runnable::run,
+        new Proposals.Callback() {
+          @Override
+          public void applied(ApplyResult result) {
+            answer.complete(result);
+          }
+
+          @Override
+          public void failed(ProposalFailure reason) {
+            answer.completeExceptionally(new AssertionError(reason.toString()));
+          }
+        });
+    return answer;
+  }
+
+  private static LogCommand.Builder put(String key) {
+    return LogCommand.newBuilder()
+        .setPut(PutRequest.newBuilder().setKey(ByteString.copyFromUtf8(key)));
+  }
+
+  private static <T> Lessor.Callback<T> future(CompletableFuture<T> answer) {
+    return new Lessor.Callback<>() {
+      @Override
+      public void answered(T result) {
+        answer.complete(result);
+      }
+
+      @Override
+      public void failed(LeaseFailure reason) {
+        answer.completeExceptionally(new AssertionError(reason.toString()));
+      }
+    };
+  }
+}

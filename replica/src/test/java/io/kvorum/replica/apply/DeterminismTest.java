@@ -1,0 +1,236 @@
+package io.kvorum.replica.apply;
+
+import static io.kvorum.proto.auth.Permission.Type.READWRITE;
+import static io.kvorum.replica.apply.Workbench.bytes;
+import static io.kvorum.replica.auth.AuthRecords.may;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kvorum.mvcc.ChangeSet;
+import io.kvorum.proto.command.Checkpoint;
+import io.kvorum.proto.command.ExpiredLease;
+import io.kvorum.proto.command.LeaseCheckpoints;
+import io.kvorum.proto.command.LogCommand;
+import io.kvorum.proto.etcd.AlarmRequest;
+import io.kvorum.proto.etcd.AlarmType;
+import io.kvorum.proto.etcd.CompactionRequest;
+import io.kvorum.proto.etcd.Compare;
+import io.kvorum.proto.etcd.DeleteRangeRequest;
+import io.kvorum.proto.etcd.LeaseGrantRequest;
+import io.kvorum.proto.etcd.LeaseRevokeRequest;
+import io.kvorum.proto.etcd.PutRequest;
+import io.kvorum.proto.etcd.RangeRequest;
+import io.kvorum.proto.etcd.RequestOp;
+import io.kvorum.proto.etcd.TxnRequest;
+import io.kvorum.raft.Entry;
+import io.kvorum.replica.auth.AuthChanges;
+import io.kvorum.replica.command.Requester;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Random;
+import java.util.function.ObjLongConsumer;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Checks that the same log leads to the same state (spec/code.md §4). It must not matter how the
+/// entries are divided into batches, whether requests wait for the answers, and when the member
+/// restarts.
+class DeterminismTest {
+  private static final int ENTRIES = 600;
+
+  @TempDir Path directory;
+
+  @Test
+  void oneLog_cutIntoBatchesDifferently_givesOneState() {
+    assertOneState(1, DeterminismTest::fill);
+    assertOneState(2, DeterminismTest::fill);
+    assertOneState(3, DeterminismTest::fill);
+  }
+
+  /// The commands are refused or not, depending on who requests them. Some put keys on leases that
+  /// have keys of others.
+  @Test
+  void oneLogOfSeveralUsers_cutIntoBatchesDifferently_givesOneState() {
+    assertOneState(4, DeterminismTest::fillWithUsers);
+    assertOneState(5, DeterminismTest::fillWithUsers);
+  }
+
+  private void assertOneState(long seed, ObjLongConsumer<Workbench> filling) {
+    List<Entry> log;
+    int hash;
+    List<ChangeSet> changes;
+    try (Workbench asked = new Workbench(directory.resolve("asked" + seed))) {
+      filling.accept(asked, seed);
+      asked.applyAll(1);
+      log = List.copyOf(asked.log);
+      hash = asked.hash();
+      changes = List.copyOf(asked.changes);
+    }
+    for (int cut : new int[] {7, 64, ENTRIES}) {
+      try (Workbench other = new Workbench(directory.resolve("cut" + cut + "-" + seed))) {
+        other.log.addAll(log);
+        other.applyAll(cut);
+
+        assertThat(other.hash()).as("seed %d, cut %d", seed, cut).isEqualTo(hash);
+        assertThat(other.changes).as("seed %d, cut %d", seed, cut).isEqualTo(changes);
+      }
+    }
+    assertThat(withRestarts(log, seed)).as("seed %d, restarts", seed).isEqualTo(hash);
+  }
+
+  private int withRestarts(List<Entry> log, long seed) {
+    Path place = directory.resolve("restarted" + seed);
+    int half = log.size() / 2;
+    try (Workbench first = new Workbench(place)) {
+      first.log.addAll(log.subList(0, half));
+      first.applyAll(16);
+    }
+    try (Workbench second = new Workbench(place)) {
+      second.log.addAll(log);
+      second.applyAll(16);
+      return second.hash();
+    }
+  }
+
+  private static void fill(Workbench bench, long seed) {
+    Random random = new Random(seed);
+    for (int i = 0; i < ENTRIES; i++) {
+      var _ = bench.propose(command(random, bench.term));
+    }
+  }
+
+  private static void fillWithUsers(Workbench bench, long seed) {
+    Random random = new Random(seed);
+    for (String name : List.of("alice", "bob")) {
+      var _ = bench.propose(AuthChanges.addUser(name));
+      var _ = bench.propose(AuthChanges.addRole(name));
+      var _ = bench.propose(AuthChanges.grantRole(name, name));
+      var _ = bench.propose(AuthChanges.grant(name, may(READWRITE, "k", "k3")));
+    }
+    AuthChanges.toTurnOn().forEach(bench::propose);
+    for (int i = 0; i < ENTRIES; i++) {
+      boolean isChange = random.nextInt(20) == 0;
+      bench.requester =
+          isChange ? Requester.MEMBER : new Requester.User(name(random), Long.MAX_VALUE);
+      var _ = bench.propose(isChange ? authChange(random) : command(random, bench.term));
+    }
+  }
+
+  private static LogCommand.Builder authChange(Random random) {
+    String name = name(random);
+    return switch (random.nextInt(4)) {
+      case 0 -> AuthChanges.grant(name, may(READWRITE, key(random), "l"));
+      case 1 -> AuthChanges.revoke(name, "k", "k3");
+      case 2 -> AuthChanges.grant(name, may(READWRITE, "k", "k3"));
+      default -> AuthChanges.login(name, 9, "secret" + random.nextInt(100));
+    };
+  }
+
+  private static String name(Random random) {
+    return random.nextBoolean() ? "alice" : "bob";
+  }
+
+  private static LogCommand.Builder command(Random random, long term) {
+    LogCommand.Builder command = LogCommand.newBuilder();
+    int kind = random.nextInt(20);
+    if (kind < 8) {
+      return command.setPut(put(random));
+    }
+    if (kind < 11) {
+      return command.setDeleteRange(delete(random));
+    }
+    if (kind < 15) {
+      return command.setTxn(txn(random));
+    }
+    if (kind < 16) {
+      return command.setLeaseGrant(
+          LeaseGrantRequest.newBuilder().setID(lease(random)).setTTL(random.nextInt(1, 100)));
+    }
+    if (kind < 17) {
+      return command.setLeaseRevoke(LeaseRevokeRequest.newBuilder().setID(lease(random)));
+    }
+    if (kind < 18) {
+      return command.setCompaction(CompactionRequest.newBuilder().setRevision(random.nextInt(300)));
+    }
+    if (kind < 19) {
+      return timed(random, term);
+    }
+    return command.setAlarm(
+        AlarmRequest.newBuilder()
+            .setActionValue(random.nextInt(3))
+            .setMemberID(5)
+            .setAlarm(random.nextInt(8) == 0 ? AlarmType.NOSPACE : AlarmType.NONE));
+  }
+
+  private static LogCommand.Builder timed(Random random, long term) {
+    long generation = random.nextInt(ENTRIES);
+    if (random.nextBoolean()) {
+      return LogCommand.newBuilder()
+          .setLeaseExpiry(
+              io.kvorum.proto.command.LeaseExpiry.newBuilder()
+                  .setTerm(term)
+                  .addLeases(
+                      ExpiredLease.newBuilder().setId(lease(random)).setGeneration(generation)));
+    }
+    return LogCommand.newBuilder()
+        .setLeaseCheckpoints(
+            LeaseCheckpoints.newBuilder()
+                .setTerm(term)
+                .addCheckpoints(
+                    Checkpoint.newBuilder()
+                        .setId(lease(random))
+                        .setGeneration(generation)
+                        .setRemainingMillis(random.nextInt(1_000))));
+  }
+
+  private static PutRequest.Builder put(Random random) {
+    return PutRequest.newBuilder()
+        .setKey(bytes(key(random)))
+        .setValue(bytes("v" + random.nextInt(1_000)))
+        .setLease(random.nextInt(3) == 0 ? lease(random) : 0)
+        .setPrevKv(random.nextBoolean());
+  }
+
+  private static DeleteRangeRequest.Builder delete(Random random) {
+    DeleteRangeRequest.Builder delete =
+        DeleteRangeRequest.newBuilder().setKey(bytes(key(random))).setPrevKv(random.nextBoolean());
+    return random.nextInt(4) == 0 ? delete.setRangeEnd(bytes(key(random))) : delete;
+  }
+
+  private static TxnRequest.Builder txn(Random random) {
+    TxnRequest.Builder txn =
+        TxnRequest.newBuilder()
+            .addCompare(
+                Compare.newBuilder()
+                    .setKey(bytes(key(random)))
+                    .setTargetValue(random.nextInt(3))
+                    .setResultValue(random.nextInt(4)));
+    for (int i = 0; i < 3; i++) {
+      txn.addSuccess(operation(random)).addFailure(operation(random));
+    }
+    return txn;
+  }
+
+  private static RequestOp.Builder operation(Random random) {
+    RequestOp.Builder operation = RequestOp.newBuilder();
+    return switch (random.nextInt(4)) {
+      case 0 -> operation.setRequestPut(put(random));
+      case 1 -> operation.setRequestDeleteRange(delete(random));
+      case 2 ->
+          operation.setRequestRange(
+              RangeRequest.newBuilder().setKey(bytes("k")).setRangeEnd(bytes("l")));
+      default -> operation.setRequestTxn(TxnRequest.newBuilder().addSuccess(simple(random)));
+    };
+  }
+
+  private static RequestOp.Builder simple(Random random) {
+    return RequestOp.newBuilder().setRequestPut(put(random));
+  }
+
+  private static String key(Random random) {
+    return "k%02d".formatted(random.nextInt(40));
+  }
+
+  private static long lease(Random random) {
+    return random.nextLong(1, 6);
+  }
+}

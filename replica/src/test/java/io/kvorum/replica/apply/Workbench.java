@@ -1,0 +1,334 @@
+package io.kvorum.replica.apply;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.MessageLite;
+import io.kvorum.mvcc.ApplyBatch;
+import io.kvorum.mvcc.ChangeSet;
+import io.kvorum.mvcc.KeyRange;
+import io.kvorum.mvcc.KeyValue;
+import io.kvorum.mvcc.MvccStore;
+import io.kvorum.mvcc.RangeQuery;
+import io.kvorum.mvcc.RangeResult;
+import io.kvorum.mvcc.ReadTxn;
+import io.kvorum.mvcc.StoreOptions;
+import io.kvorum.proto.command.LogCommand;
+import io.kvorum.proto.etcd.DeleteRangeResponse;
+import io.kvorum.proto.etcd.PutRequest;
+import io.kvorum.proto.etcd.PutResponse;
+import io.kvorum.proto.etcd.RangeResponse;
+import io.kvorum.proto.etcd.TxnResponse;
+import io.kvorum.proto.storage.Member;
+import io.kvorum.raft.Entry;
+import io.kvorum.raft.EntryId;
+import io.kvorum.raft.EntryKind;
+import io.kvorum.raft.RoleKind;
+import io.kvorum.raft.SnapshotMarker;
+import io.kvorum.raft.membership.Configuration;
+import io.kvorum.raft.membership.MemberId;
+import io.kvorum.raft.node.RaftStatus;
+import io.kvorum.replica.ManualClock;
+import io.kvorum.replica.ManualLoop;
+import io.kvorum.replica.auth.SimpleTokens;
+import io.kvorum.replica.command.ApplyResult;
+import io.kvorum.replica.command.ProposalId.Proposer;
+import io.kvorum.replica.command.Rejection;
+import io.kvorum.replica.command.Requester;
+import io.kvorum.replica.kv.ApiRanges;
+import io.kvorum.replica.kv.LateFilling;
+import io.kvorum.replica.lease.LeaseKeeper;
+import io.kvorum.replica.lease.LessorLimits;
+import io.kvorum.replica.proposal.ApplyBacklog;
+import io.kvorum.replica.proposal.ProposalFailure;
+import io.kvorum.replica.proposal.ProposalLimits;
+import io.kvorum.replica.proposal.Proposals;
+import io.kvorum.replica.read.AppliedIndex;
+import io.kvorum.replica.state.ClusterState;
+import io.kvorum.replica.state.StoredFact;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/// A member's state machine with a real store, and a log that commits proposals when the test says
+/// so. Everything runs on the thread of the test, which also controls the time.
+public final class Workbench implements AutoCloseable {
+  public static final MemberId MEMBER_5 = new MemberId(5);
+  public static final Member FOUNDER =
+      Member.newBuilder().setId(5).addPeerUrls("http://10.0.0.5:2380").build();
+  public static final int INBOX_REQUESTS = 64;
+
+  /// The clock of all objects here.
+  public final ManualClock clock = new ManualClock();
+
+  public final ManualLoop loop = new ManualLoop();
+  final ManualLoop applyLoop = new ManualLoop();
+  public final ApplyInbox inbox = new ApplyInbox(INBOX_REQUESTS, new ApplyBacklog());
+
+  /// All proposed entries, including those that are not applied yet.
+  public final List<Entry> log = new ArrayList<>();
+
+  /// The store to which the entries are applied.
+  public final MvccStore store;
+
+  public final AppliedIndex appliedIndex;
+
+  /// Proposes commands to the log.
+  public final Proposals proposals;
+
+  public final ToldApplied listener = new ToldApplied(_ -> install());
+  public final List<ChangeSet> changes = listener.changes;
+  public final SimpleTokens tokens = new SimpleTokens(Duration.ofMinutes(5), clock);
+  public final AppliedBatches batches;
+  public final LeaseKeeper leases;
+  private final List<Path> installed = new ArrayList<>();
+  public long term = 3;
+  private int applied;
+  private long lastIndex;
+
+  /// The token of the newest proposal.
+  long lastToken;
+
+  /// Who requests the next commands.
+  public Requester requester = Requester.NOBODY;
+
+  /// The action to run between the parts of a large command.
+  Runnable meanwhile = () -> {};
+
+  /// Opens the store in this directory, or creates one for a new cluster.
+  public Workbench(Path directory) {
+    store = openFounded(directory);
+    lastIndex = store.appliedIndex();
+    proposals =
+        new Proposals(
+            new Proposer(MEMBER_5, 1 + store.appliedIndex()),
+            ProposalLimits.of(Duration.ofSeconds(1)),
+            this::append,
+            new ApplyBacklog(),
+            clock);
+    batches = new AppliedBatches(store, proposals, listener, ApplyMeter.NONE, tokens);
+    appliedIndex = batches.appliedIndex();
+    leases =
+        new LeaseKeeper(
+            batches.leases(),
+            proposals,
+            applyLoop,
+            LessorLimits.of(Duration.ofSeconds(1), Duration.ofSeconds(7)));
+  }
+
+  /// Opens a store of a cluster whose first member is [#FOUNDER]. A store belongs to the first
+  /// thread that writes to it. The initial data is therefore written with another store object,
+  /// which is closed again.
+  static MvccStore openFounded(Path directory) {
+    try (MvccStore store = MvccStore.open(directory, StoreOptions.defaults())) {
+      if (store.meta(StoredFact.MEMBERSHIP.key()).isEmpty()) {
+        ApplyBatch batch = store.newBatch();
+        ClusterState.found(batch, List.of(FOUNDER));
+        var _ = batch.commit(0, 0);
+      }
+    }
+    return MvccStore.open(directory, StoreOptions.defaults());
+  }
+
+  /// Proposes a command without applying it.
+  public Outcome propose(LogCommand.Builder command) {
+    Outcome outcome = new Outcome();
+    proposals.submit(requester, command, loop, outcome);
+    return outcome;
+  }
+
+  /// Proposes and applies a command, and returns its result including all postponed reads.
+  public ApplyResult execute(LogCommand.Builder command) {
+    Outcome outcome = propose(command);
+    applyAll();
+    return switch (outcome.result()) {
+      case ApplyResult.Applied applied -> complete(applied);
+      case ApplyResult.Rejected rejected -> rejected;
+    };
+  }
+
+  private ApplyResult complete(ApplyResult.Applied applied) {
+    Map<Integer, RangeResponse> found = new HashMap<>();
+    try (ReadTxn txn = store.read()) {
+      for (ApplyResult.LateRead read : applied.late()) {
+        RangeResult range = txn.before(read.end()).range(read.query());
+        found.put(read.operation(), ApiRanges.answer(range).build());
+      }
+    }
+    LateFilling filling = new LateFilling(found);
+    MessageLite response =
+        switch (applied.response()) {
+          case PutResponse put -> filling.into(put);
+          case DeleteRangeResponse deleted -> filling.into(deleted);
+          case TxnResponse txn -> filling.into(txn);
+          default -> applied.response();
+        };
+    return new ApplyResult.Applied(response, applied.revision());
+  }
+
+  /// Proposes and applies a command that must be answered with this kind of response.
+  public <M extends MessageLite> M execute(LogCommand.Builder command, Class<M> response) {
+    return response.cast(applied(command).response());
+  }
+
+  /// Proposes and applies a command that must not be rejected.
+  public ApplyResult.Applied applied(LogCommand.Builder command) {
+    ApplyResult result = execute(command);
+    assertThat(result).isInstanceOf(ApplyResult.Applied.class);
+    return (ApplyResult.Applied) result;
+  }
+
+  public Rejection rejection(LogCommand.Builder command) {
+    ApplyResult result = execute(command);
+    assertThat(result).isInstanceOf(ApplyResult.Rejected.class);
+    return ((ApplyResult.Rejected) result).rejection();
+  }
+
+  /// Puts a key and returns the new revision.
+  public long put(String key, String value) {
+    return put(key, value, 0);
+  }
+
+  public long put(String key, String value, long lease) {
+    PutRequest put =
+        PutRequest.newBuilder().setKey(bytes(key)).setValue(bytes(value)).setLease(lease).build();
+    return applied(LogCommand.newBuilder().setPut(put)).revision();
+  }
+
+  /// Applies all proposed entries in one batch, then runs the tasks of both loops.
+  public void applyAll() {
+    applyAll(log.size());
+  }
+
+  /// Applies all proposed entries in batches of `cut` entries.
+  void applyAll(int cut) {
+    while (applied < log.size()) {
+      int to = Math.min(log.size(), applied + Math.max(1, cut));
+      List<Entry> batch = List.copyOf(log.subList(applied, to));
+      applied = to;
+      batches.apply(batch, clock, meanwhile);
+    }
+    leases.beginIfDue(batches.applied().term(), clock.getAsLong());
+    settle();
+  }
+
+  public void settle() {
+    applyLoop.runAll();
+    leases.finishRound();
+    loop.runAll();
+  }
+
+  /// Makes this member the leader of a new term, and applies the first entry of that term.
+  public void becomeLeader(long newTerm) {
+    term = newTerm;
+    leases.statusChanged(
+        status(RoleKind.LEADER, MEMBER_5), batches.applied().term(), clock.getAsLong());
+    append(ByteString.EMPTY);
+    applyAll();
+  }
+
+  /// Makes another member the leader of a new term.
+  public void follow(long newTerm) {
+    term = newTerm;
+    leases.statusChanged(
+        status(RoleKind.FOLLOWER, new MemberId(9)), batches.applied().term(), clock.getAsLong());
+    settle();
+  }
+
+  private RaftStatus status(RoleKind role, MemberId leader) {
+    return new RaftStatus(
+        MEMBER_5, role, term, Optional.of(leader), lastIndex, lastIndex, lastIndex);
+  }
+
+  /// Advances the clock, checks which leases are due, and applies the commands that this causes.
+  public void tick(Duration by) {
+    leases.tick(clock.advance(by));
+    settle();
+    applyAll();
+  }
+
+  public Optional<KeyValue> get(String key) {
+    try (ReadTxn txn = store.read()) {
+      return txn.range(RangeQuery.all(KeyRange.single(bytes(key))), 0).kvs().stream().findFirst();
+    }
+  }
+
+  public List<String> keys() {
+    try (ReadTxn txn = store.read()) {
+      return txn.range(RangeQuery.all(KeyRange.all()), 0).kvs().stream()
+          .map(pair -> pair.key().toStringUtf8())
+          .toList();
+    }
+  }
+
+  int hash() {
+    try (ReadTxn txn = store.read()) {
+      return txn.hash();
+    }
+  }
+
+  /// Installs the state of another member. Its checkpoint is written to `directory`.
+  public void install(Workbench other, Path directory) {
+    other.store.checkpoint(directory);
+    installed.add(directory);
+    EntryId last = other.batches.applied();
+    batches.install(new SnapshotMarker(last, Configuration.ofVoters(List.of(MEMBER_5))));
+    leases.takeOver(batches.leases());
+    applied = log.size();
+    lastIndex = last.index();
+    settle();
+  }
+
+  private void install() {
+    var _ = store.install(installed.getLast());
+  }
+
+  /// Runs the tasks that event loops have queued for the thread `apply`.
+  public void serveRequests() {
+    inbox.takeTasks().forEach(task -> task.run(clock.getAsLong()));
+    settle();
+  }
+
+  void append(ByteString payload) {
+    append(0, EntryKind.NORMAL, payload);
+  }
+
+  private boolean append(long token, EntryKind kind, ByteString payload) {
+    lastToken = token;
+    log.add(new Entry(new EntryId(term, ++lastIndex), kind, payload));
+    return true;
+  }
+
+  public static ByteString bytes(String text) {
+    return ByteString.copyFromUtf8(text);
+  }
+
+  @Override
+  public void close() {
+    store.close();
+  }
+
+  /// Records the outcome of a proposal.
+  public static final class Outcome implements Proposals.Callback {
+    final List<Object> events = new ArrayList<>();
+
+    @Override
+    public void applied(ApplyResult result) {
+      events.add(result);
+    }
+
+    @Override
+    public void failed(ProposalFailure failure) {
+      events.add(failure);
+    }
+
+    ApplyResult result() {
+      assertThat(events).hasSize(1);
+      return (ApplyResult) events.getFirst();
+    }
+  }
+}

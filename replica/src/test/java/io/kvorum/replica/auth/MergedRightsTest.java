@@ -1,0 +1,97 @@
+package io.kvorum.replica.auth;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import io.kvorum.mvcc.KeyRange;
+import io.kvorum.proto.auth.Permission;
+import io.kvorum.replica.command.Requester;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/// Compares the merged permissions of a user with a check that asks each permission for each key.
+///
+/// The bounds of ranges are the numbers up to [#KEYS], each as one byte. Between two of them there
+/// are infinitely many keys. For all of these, one is asked: the lower bound with another byte
+/// behind it.
+class MergedRightsTest {
+  private static final long SEED = 19;
+  private static final int KEYS = 12;
+  private static final ByteString NO_END = ByteString.copyFrom(new byte[1]);
+  private static final Requester USER = new Requester.User("user", AuthRecords.REVISION);
+
+  private final Random random = new Random(SEED);
+
+  @Test
+  void randomPermissions_merged_allowWhatTheyAllowOneByOne() {
+    int allowed = 0;
+    for (int round = 0; round < 1_000; round++) {
+      List<Permission> permissions = new ArrayList<>();
+      for (int i = random.nextInt(6); i >= 0; i--) {
+        permissions.add(permission());
+      }
+      int half = permissions.size() / 2;
+      AuthState state =
+          new AuthRecords()
+              .withRole("one", permissions.subList(0, half).toArray(Permission[]::new))
+              .withRole(
+                  "two", permissions.subList(half, permissions.size()).toArray(Permission[]::new))
+              .withUser("user", "one", "two")
+              .state();
+      for (int i = 0; i < 10; i++) {
+        KeyRange range = range();
+        boolean isAllowed =
+            state.refusal(USER, RequiredAccess.reading(range), (_, _) -> false).isEmpty();
+
+        assertThat(isAllowed)
+            .as("%s with %s", range, permissions)
+            .isEqualTo(isAllowedOneByOne(range, permissions));
+        allowed += isAllowed ? 1 : 0;
+      }
+    }
+    assertThat(allowed).isBetween(1_000, 9_000);
+  }
+
+  private static boolean isAllowedOneByOne(KeyRange range, List<Permission> permissions) {
+    return IntStream.rangeClosed(1, KEYS)
+        .mapToObj(MergedRightsTest::key)
+        .flatMap(key -> Stream.of(key, key.concat(key)))
+        .filter(range::contains)
+        .allMatch(
+            key ->
+                permissions.stream()
+                    .filter(permission -> permission.getPermType() != Permission.Type.WRITE)
+                    .map(each -> KeyRange.of(each.getKey(), each.getRangeEnd()))
+                    .anyMatch(permitted -> permitted.contains(key)));
+  }
+
+  private Permission permission() {
+    int start = 1 + random.nextInt(KEYS);
+    return Permission.newBuilder()
+        .setPermTypeValue(random.nextInt(3))
+        .setKey(key(start))
+        .setRangeEnd(endAfter(start))
+        .build();
+  }
+
+  private KeyRange range() {
+    int start = 1 + random.nextInt(KEYS);
+    return KeyRange.of(key(start), endAfter(start));
+  }
+
+  private ByteString endAfter(int start) {
+    if (random.nextInt(4) == 0) {
+      return ByteString.EMPTY; // only this key
+    }
+    int end = start + 1 + random.nextInt(4);
+    return end > KEYS ? NO_END : key(end);
+  }
+
+  private static ByteString key(int number) {
+    return ByteString.copyFrom(new byte[] {(byte) number});
+  }
+}

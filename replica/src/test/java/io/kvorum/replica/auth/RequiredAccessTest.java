@@ -1,0 +1,74 @@
+package io.kvorum.replica.auth;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import io.kvorum.lease.LeaseId;
+import io.kvorum.mvcc.KeyRange;
+import io.kvorum.proto.command.LeaseExpiry;
+import io.kvorum.proto.command.LogCommand;
+import io.kvorum.proto.command.Login;
+import io.kvorum.proto.etcd.AlarmRequest;
+import io.kvorum.proto.etcd.Compare;
+import io.kvorum.proto.etcd.PutRequest;
+import io.kvorum.proto.etcd.RequestOp;
+import io.kvorum.proto.etcd.TxnRequest;
+import io.kvorum.replica.auth.RequiredAccess.KeyUse;
+import io.kvorum.replica.auth.RequiredAccess.Right;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/// What requests say that they read and write.
+class RequiredAccessTest {
+  private static final ByteString A = ByteString.copyFromUtf8("a");
+  private static final KeyRange ONLY_A = KeyRange.single(A);
+
+  @Test
+  void put_withLeaseAndPreviousPair_usesKeyTwiceAndLease() {
+    PutRequest put = PutRequest.newBuilder().setKey(A).setPrevKv(true).setLease(-3).build();
+
+    assertThat(RequiredAccess.of(LogCommand.newBuilder().setPut(put).build()))
+        .isEqualTo(
+            new RequiredAccess.Keys(
+                List.of(
+                    new KeyUse.InRange(Right.WRITE, ONLY_A),
+                    new KeyUse.InRange(Right.READ, ONLY_A),
+                    new KeyUse.Attaching(A, new LeaseId(-3)))));
+  }
+
+  /// As deep as requests may be. A recursive walk would need the stack of the thread `apply`.
+  @Test
+  void nestOfManyTransactions_described_containsTheInnermostGuard() {
+    Compare guard = Compare.newBuilder().setKey(A).build();
+    TxnRequest txn = TxnRequest.newBuilder().addCompare(guard).build();
+    for (int level = 0; level < 127; level++) {
+      txn = TxnRequest.newBuilder().addFailure(RequestOp.newBuilder().setRequestTxn(txn)).build();
+    }
+
+    assertThat(RequiredAccess.of(LogCommand.newBuilder().setTxn(txn).build()))
+        .isEqualTo(RequiredAccess.reading(ONLY_A));
+  }
+
+  @Test
+  void alarms_listedOrChanged_needAUserOrRoot() {
+    assertThat(alarm(AlarmRequest.AlarmAction.GET)).isEqualTo(RequiredAccess.ANY_USER);
+    assertThat(alarm(AlarmRequest.AlarmAction.ACTIVATE)).isEqualTo(RequiredAccess.ROOT);
+    assertThat(alarm(AlarmRequest.AlarmAction.DEACTIVATE)).isEqualTo(RequiredAccess.ROOT);
+  }
+
+  private static RequiredAccess alarm(AlarmRequest.AlarmAction action) {
+    return RequiredAccess.of(
+        LogCommand.newBuilder().setAlarm(AlarmRequest.newBuilder().setAction(action)).build());
+  }
+
+  @Test
+  void commandsThatNoClientCanAskFor_described_areForMembers() {
+    assertThat(
+            RequiredAccess.of(LogCommand.newBuilder().setLogin(Login.getDefaultInstance()).build()))
+        .isEqualTo(RequiredAccess.MEMBERS_ONLY);
+    assertThat(
+            RequiredAccess.of(
+                LogCommand.newBuilder().setLeaseExpiry(LeaseExpiry.getDefaultInstance()).build()))
+        .isEqualTo(RequiredAccess.MEMBERS_ONLY);
+  }
+}

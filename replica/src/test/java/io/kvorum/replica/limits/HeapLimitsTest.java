@@ -1,0 +1,50 @@
+package io.kvorum.replica.limits;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kvorum.mvcc.StoreOptions;
+import io.kvorum.mvcc.watch.WatchLimits;
+import io.kvorum.raft.RaftOptions;
+import io.kvorum.raft.membership.MemberId;
+import io.kvorum.raft.node.RaftNodeOptions;
+import org.junit.jupiter.api.Test;
+
+class HeapLimitsTest {
+  private static final RaftNodeOptions STANDARD = RaftNodeOptions.defaults(new MemberId(5));
+
+  /// What the JVM reports for `-Xmx512m` and `-Xmx128m`.
+  private final HeapLimits standard = new HeapLimits(495L << 20);
+
+  private final HeapLimits small = new HeapLimits(124L << 20);
+
+  @Test
+  void defaultHeap_scaled_keepsTheStandardLimits() {
+    assertThat(raft(standard)).isEqualTo(STANDARD);
+    assertThat(standard.watches()).isEqualTo(WatchLimits.STANDARD);
+    assertThat(standard.maxLeases()).isGreaterThanOrEqualTo(500_000);
+  }
+
+  @Test
+  void smallHeap_followerFallsBehind_logAndCachesFit40MiB() {
+    RaftOptions core = raft(small).core();
+    WatchLimits watches = small.watches();
+
+    long bytes =
+        2 * core.limits().applyBytes()
+            + core.tail().bytes()
+            + core.replication().windowBytes()
+            + small.cache(StoreOptions.defaults().recentRecordsBytes())
+            + watches.ring().bytes()
+            + watches.heldBytes()
+            + 2 * watches.slice().bytes()
+            + watches.large().foundBytes()
+            + watches.large().deliveries() * watches.large().pieceBytes();
+
+    assertThat(bytes).isLessThan(40L << 20);
+    assertThat(small.maxLeases()).isBetween(30_000L, 42_000L);
+  }
+
+  private static RaftNodeOptions raft(HeapLimits heap) {
+    return heap.raft(STANDARD.self(), STANDARD.core(), STANDARD.tick());
+  }
+}

@@ -1,0 +1,31 @@
+package io.kvorum.replica.limits;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kvorum.raft.peer.PeerLimits;
+import org.junit.jupiter.api.Test;
+
+/// Checks the sizes that depend on each other.
+class RequestSizesTest {
+  private static final long HEAP_BYTES = 512L << 20;
+
+  @Test
+  void largestRequestOfAnyMember_replicated_fitsAMessageToAPeer() {
+    long mostBytes = RequestSizes.mostRequestBytes(HEAP_BYTES);
+
+    PeerLimits peers = PeerLimits.standard(RequestSizes.peerMessageBytes(HEAP_BYTES));
+
+    assertThat((long) peers.messageBytes()).isGreaterThan(mostBytes + (1 << 20));
+    assertThat(RequestSizes.peerMessageBytes(Long.MAX_VALUE))
+        .isGreaterThan(RequestSizes.MOST_REQUEST_BYTES);
+  }
+
+  @Test
+  void largestRequest_withItsOverhead_fitsTheLimitsForReadingAndWaiting() {
+    RequestSizes sizes = new RequestSizes(RequestSizes.MOST_REQUEST_BYTES);
+
+    assertThat(sizes.decodedBytes()).isGreaterThan(sizes.requestBytes());
+    assertThat(sizes.readBytes()).isGreaterThan(sizes.decodedBytes());
+    assertThat(sizes.waitingBytes()).isGreaterThan(sizes.requestBytes());
+  }
+}

@@ -1,0 +1,128 @@
+package io.kvorum.replica.maintenance;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kvorum.proto.command.LogCommand;
+import io.kvorum.proto.etcd.CompactionRequest;
+import io.kvorum.replica.apply.Workbench;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Tests automatic compaction against spec/operations.md §5.8. The test controls the time.
+class ScheduledCompactionsTest {
+  private static final Duration MINUTE = Duration.ofMinutes(1);
+
+  @TempDir Path directory;
+  private Workbench bench;
+  private boolean leads = true;
+
+  @BeforeEach
+  void open() {
+    bench = new Workbench(directory);
+  }
+
+  @AfterEach
+  void close() {
+    bench.close();
+  }
+
+  @Test
+  void periodic_periodPassed_compactsAtTheOldestSampleThenEveryInterval() {
+    ScheduledCompactions compactions =
+        scheduled(new CompactionSchedule.ByTime(Duration.ofMinutes(10), now()));
+
+    assertThat(compactedDuring(compactions, 9)).isEmpty();
+    assertThat(compactedDuring(compactions, 2)).containsExactly(1L);
+    assertThat(compactedDuring(compactions, 9)).isEmpty();
+    assertThat(compactedDuring(compactions, 3)).containsExactly(11L);
+  }
+
+  @Test
+  void periodic_revisionStandsStill_isLeftAlone() {
+    bench.put("a", "1");
+    ScheduledCompactions compactions =
+        scheduled(new CompactionSchedule.ByTime(Duration.ofMinutes(10), now()));
+
+    List<Long> compacted = new ArrayList<>();
+    for (int minute = 0; minute < 60; minute++) {
+      tick(compactions, MINUTE);
+      compacted.add(bench.store.compactedRevision());
+    }
+
+    assertThat(compacted.stream().distinct()).containsExactly(-1L, 2L);
+  }
+
+  @Test
+  void revision_everyFiveMinutes_keepsTheLastOnes() {
+    ScheduledCompactions compactions = scheduled(new CompactionSchedule.ByRevision(3, now()));
+
+    assertThat(compactedDuring(compactions, 4)).isEmpty();
+    assertThat(compactedDuring(compactions, 2)).containsExactly(3L);
+    assertThat(compactedDuring(compactions, 5)).containsExactly(8L);
+  }
+
+  @Test
+  void follower_neverProposes_andActsOnceItLeads() {
+    leads = false;
+    ScheduledCompactions compactions =
+        scheduled(new CompactionSchedule.ByTime(Duration.ofMinutes(10), now()));
+
+    assertThat(compactedDuring(compactions, 30)).isEmpty();
+    leads = true;
+
+    assertThat(compactedDuring(compactions, 1)).isNotEmpty();
+  }
+
+  @Test
+  void compactedBySomebodyElse_countsAsDone() {
+    ScheduledCompactions compactions = scheduled(new CompactionSchedule.ByRevision(3, now()));
+    for (int i = 0; i < 9; i++) {
+      bench.put("a", "1");
+    }
+    bench.applied(
+        LogCommand.newBuilder().setCompaction(CompactionRequest.newBuilder().setRevision(8)));
+
+    tick(compactions, Duration.ofMinutes(5));
+    tick(compactions, MINUTE);
+    int logged = bench.log.size();
+    tick(compactions, Duration.ofMinutes(5));
+
+    assertThat(bench.log).hasSize(logged);
+  }
+
+  private ScheduledCompactions scheduled(CompactionSchedule schedule) {
+    ScheduledCompactions compactions =
+        new ScheduledCompactions(schedule, bench.store::head, () -> leads, bench.proposals);
+    compactions.tick(now());
+    return compactions;
+  }
+
+  /// Puts one key per minute and returns the revisions at which the history was compacted.
+  private List<Long> compactedDuring(ScheduledCompactions compactions, int minutes) {
+    List<Long> revisions = new ArrayList<>();
+    for (int minute = 0; minute < minutes; minute++) {
+      bench.put("a", "1");
+      long before = bench.store.compactedRevision();
+      tick(compactions, MINUTE);
+      if (bench.store.compactedRevision() != before) {
+        revisions.add(bench.store.compactedRevision());
+      }
+    }
+    return revisions;
+  }
+
+  private void tick(ScheduledCompactions compactions, Duration by) {
+    compactions.tick(bench.clock.advance(by));
+    bench.applyAll();
+  }
+
+  private long now() {
+    return bench.clock.getAsLong();
+  }
+}

@@ -1,0 +1,47 @@
+package io.kvorum.replica.membership;
+
+import static io.kvorum.raft.peer.PeerListener.Direction.INCOMING;
+import static io.kvorum.raft.peer.PeerListener.Direction.OUTGOING;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kvorum.proto.storage.Member;
+import io.kvorum.proto.storage.Membership;
+import io.kvorum.raft.membership.MemberId;
+import io.kvorum.replica.ManualClock;
+import io.kvorum.replica.Statuses;
+import io.kvorum.replica.peer.Connections;
+import io.kvorum.replica.peer.TakenChanges;
+import io.kvorum.replica.state.Alarms;
+import io.kvorum.replica.state.ClusterState;
+import java.time.Duration;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+
+class LeadershipMovesTest {
+  private static final MemberId SELF = new MemberId(1);
+  private static final Duration TIMEOUT = Duration.ofSeconds(1);
+
+  /// raft-H5
+  @Test
+  void longestConnectedVoterIsStalled_leaderShutsDown_transfersToAnother() {
+    ManualClock clock = new ManualClock();
+    Connections connections = new Connections(clock);
+    Membership.Builder members = Membership.newBuilder().addMembers(Member.newBuilder().setId(1));
+    for (long id = 2; id <= 3; id++) {
+      members.addMembers(Member.newBuilder().setId(id));
+      connections.connected(new MemberId(id), INCOMING);
+      connections.connected(new MemberId(id), OUTGOING);
+      clock.advance(Duration.ofMinutes(1));
+    }
+    ClusterState cluster = new ClusterState(Alarms.NONE, members.build(), Optional.empty());
+    Statuses status = new Statuses(SELF);
+    status.lead(4);
+    TakenChanges raft = new TakenChanges(status);
+    raft.stalled.add(new MemberId(2));
+
+    new LeadershipMoves(SELF, raft, () -> cluster, connections, TIMEOUT)
+        .handOver(TIMEOUT, Duration.ofMillis(1));
+
+    assertThat(raft.transferTargets).containsExactly(new MemberId(3));
+  }
+}

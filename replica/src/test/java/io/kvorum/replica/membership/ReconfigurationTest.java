@@ -1,0 +1,211 @@
+package io.kvorum.replica.membership;
+
+import static io.kvorum.raft.peer.PeerListener.Direction.INCOMING;
+import static io.kvorum.raft.peer.PeerListener.Direction.OUTGOING;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kvorum.proto.command.MemberChange;
+import io.kvorum.proto.storage.Member;
+import io.kvorum.proto.storage.Membership;
+import io.kvorum.raft.RoleKind;
+import io.kvorum.raft.membership.MemberId;
+import io.kvorum.raft.node.RaftStatus;
+import io.kvorum.replica.ManualClock;
+import io.kvorum.replica.command.MembershipRefusal;
+import io.kvorum.replica.peer.Connections;
+import io.kvorum.replica.state.Alarms;
+import io.kvorum.replica.state.ClusterState;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/// Tests the checks of spec/operations.md §5.6. Members 1 to n are voters, and this is member 1. A
+/// member has a name if it has started.
+class ReconfigurationTest {
+  private static final MemberId SELF = new MemberId(1);
+
+  private final ManualClock clock = new ManualClock();
+  private final Connections connections = new Connections(clock);
+  private final List<Member> members = new ArrayList<>();
+
+  private void voters(int count, int started) {
+    for (int id = 1; id <= count; id++) {
+      members.add(Member.newBuilder().setId(id).setName(id <= started ? "n" + id : "").build());
+    }
+  }
+
+  private void connect(int... peers) {
+    for (int peer : peers) {
+      connections.connected(new MemberId(peer), INCOMING);
+      connections.connected(new MemberId(peer), OUTGOING);
+    }
+  }
+
+  private Optional<MembershipRefusal> refusal(MemberChange.Builder change) {
+    return checking(ReconfigurationChecks.STRICT).refusal(change.build());
+  }
+
+  private Reconfiguration checking(ReconfigurationChecks checks) {
+    ClusterState state =
+        new ClusterState(
+            Alarms.NONE, Membership.newBuilder().addAllMembers(members).build(), Optional.empty());
+    return new Reconfiguration(SELF, checks, 1, () -> state, connections);
+  }
+
+  private static MemberChange.Builder adding(boolean learner) {
+    return MemberChange.newBuilder().setAdded(MemberChange.Added.newBuilder().setLearner(learner));
+  }
+
+  private static MemberChange.Builder removing(long id) {
+    return MemberChange.newBuilder().setRemoved(id);
+  }
+
+  private static MemberChange.Builder promoting(long id) {
+    return MemberChange.newBuilder().setPromoted(id);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "1, 1, ''", // a single member can always add its second one
+    "2, 1, NOT_ENOUGH_STARTED",
+    "3, 2, NOT_ENOUGH_STARTED", // four voters need three
+    "3, 3, ''",
+    "4, 3, ''", // five voters need three
+  })
+  void voter_added_needsAStartedMajorityOfTheGrownCluster(int voters, int started, String refusal) {
+    voters(voters, started);
+    connect(2, 3, 4);
+    clock.advance(Duration.ofSeconds(5));
+
+    assertThat(refusal(adding(false)).map(Enum::name).orElse("")).isEqualTo(refusal);
+  }
+
+  @Test
+  void member_added_needsAMajorityThatIsConnectedForLong() {
+    voters(3, 3);
+    connect(2, 3);
+
+    clock.advance(Duration.ofMillis(4_999));
+    assertThat(refusal(adding(true))).contains(MembershipRefusal.UNHEALTHY);
+    clock.advance(Duration.ofMillis(1));
+    assertThat(refusal(adding(false))).isEmpty();
+    connections.disconnected(new MemberId(3), INCOMING);
+    assertThat(refusal(adding(false))).as("a fourth voter").contains(MembershipRefusal.UNHEALTHY);
+    assertThat(refusal(adding(true))).as("a learner").contains(MembershipRefusal.UNHEALTHY);
+    assertThat(checking(ReconfigurationChecks.OFF).refusal(adding(false).build())).isEmpty();
+  }
+
+  /// The new learner counts as a voter that is not connected.
+  @ParameterizedTest
+  @CsvSource({
+    "1, 1, ''", // a single member can always add its second one
+    "2, 1, UNHEALTHY",
+    "2, 2, ''",
+    "3, 2, UNHEALTHY", // four voters need three
+    "3, 3, ''",
+    "5, 3, UNHEALTHY", // six voters need four
+    "5, 4, ''",
+  })
+  void learner_addedWhileVotersAreDown_needsAMajorityOfTheClusterItWillVoteIn(
+      int voters, int connected, String refusal) {
+    voters(voters, voters);
+    connect(IntStream.rangeClosed(2, connected).toArray());
+    clock.advance(Duration.ofSeconds(5));
+
+    assertThat(refusal(adding(true)).map(Enum::name).orElse("")).isEqualTo(refusal);
+  }
+
+  @Test
+  void voter_removed_mustLeaveAStartedMajority() {
+    voters(1, 1);
+    assertThat(refusal(removing(1))).contains(MembershipRefusal.NOT_ENOUGH_STARTED);
+
+    members.clear();
+    voters(3, 2);
+    assertThat(refusal(removing(2))).contains(MembershipRefusal.NOT_ENOUGH_STARTED);
+    assertThat(refusal(removing(9))).contains(MembershipRefusal.MEMBER_NOT_FOUND);
+  }
+
+  @Test
+  void voterThatIsUp_removedWhileTooFewOthersAre_isRefused() {
+    voters(3, 3);
+    connect(2);
+    clock.advance(Duration.ofSeconds(5));
+
+    assertThat(refusal(removing(2))).contains(MembershipRefusal.UNHEALTHY);
+    assertThat(refusal(removing(3))).as("one that is down").isEmpty();
+    assertThat(refusal(removing(1))).as("this member").contains(MembershipRefusal.UNHEALTHY);
+    connect(3);
+    clock.advance(Duration.ofSeconds(5));
+    assertThat(refusal(removing(2))).isEmpty();
+  }
+
+  @Test
+  void learner_removed_needsNothing() {
+    voters(1, 1);
+    members.add(Member.newBuilder().setId(7).setLearner(true).build());
+
+    assertThat(refusal(removing(7))).isEmpty();
+  }
+
+  @Test
+  void learner_promoted_needsAStartedMajority() {
+    voters(3, 1);
+    members.add(Member.newBuilder().setId(7).setLearner(true).build());
+
+    assertThat(refusal(promoting(7))).contains(MembershipRefusal.NOT_ENOUGH_STARTED);
+    assertThat(refusal(promoting(8))).contains(MembershipRefusal.MEMBER_NOT_FOUND);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"899, LEARNER_NOT_READY", "900, ''"})
+  void learner_promoted_mustHoldNineTenthsOfTheLog(long matched, String refusal) {
+    RaftStatus leader =
+        new RaftStatus(SELF, RoleKind.LEADER, 3, Optional.of(SELF), 1_000, 1_000, 1_000);
+    Map<MemberId, Long> matches = Map.of(new MemberId(7), matched);
+
+    assertThat(
+            Reconfiguration.ofLeader(promoting(7).build(), leader, matches)
+                .map(Enum::name)
+                .orElse(""))
+        .isEqualTo(refusal);
+    assertThat(Reconfiguration.ofLeader(promoting(8).build(), leader, matches))
+        .contains(MembershipRefusal.LEARNER_NOT_READY);
+    assertThat(Reconfiguration.ofLeader(promoting(SELF.value()).build(), leader, matches))
+        .as("the leader, which is refused for being no learner")
+        .isEmpty();
+    assertThat(Reconfiguration.ofLeader(removing(8).build(), leader, matches)).isEmpty();
+  }
+
+  /// The change contains the maximum number of learners, because the state machine checks it when
+  /// it applies the change.
+  @Test
+  void learner_thatHasBeenAwayForLong_takesNobodysPlace() {
+    voters(1, 1);
+    members.add(Member.newBuilder().setId(2).setLearner(true).build());
+    connections.expect(Set.of(SELF, new MemberId(2)));
+
+    clock.advance(Duration.ofSeconds(59));
+    assertThat(mostLearners()).isEqualTo(1);
+    clock.advance(Duration.ofSeconds(1));
+    assertThat(mostLearners()).isEqualTo(2);
+    connect(2);
+    assertThat(mostLearners()).isEqualTo(1);
+    connections.disconnected(new MemberId(2), INCOMING);
+    assertThat(mostLearners()).as("away for a moment").isEqualTo(1);
+  }
+
+  private int mostLearners() {
+    return checking(ReconfigurationChecks.STRICT)
+        .addition(List.of("http://127.0.0.1:1"), true, 0)
+        .getAdded()
+        .getMaxLearners();
+  }
+}

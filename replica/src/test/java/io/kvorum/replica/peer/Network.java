@@ -1,0 +1,75 @@
+package io.kvorum.replica.peer;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.kvorum.proto.peer.Note;
+import io.kvorum.raft.membership.MemberId;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.Set;
+import java.util.TreeMap;
+
+/// Delivers notes between members when the test says so.
+public final class Network {
+  private final Map<MemberId, Joined> members = new TreeMap<>();
+  private final Queue<Sent> underWay = new ArrayDeque<>();
+  private final Set<MemberId> unreachable = new HashSet<>();
+
+  /// All notes that were sent, including those that were not delivered.
+  public final List<Sent> all = new ArrayList<>();
+
+  record Sent(MemberId from, MemberId to, ByteString bytes) {
+    Note note() {
+      try {
+        return Note.parseFrom(bytes);
+      } catch (InvalidProtocolBufferException e) {
+        throw new AssertionError(e);
+      }
+    }
+  }
+
+  private record Joined(PeerCalls calls, PeerHandler answers) {}
+
+  /// @param answers answers the questions of other members
+  public void join(MemberId member, PeerCalls calls, PeerHandler answers) {
+    members.put(member, new Joined(calls, answers));
+  }
+
+  /// Returns the transport with which a member sends notes to the others.
+  public PeerCalls.Transport of(MemberId from) {
+    return (to, bytes) -> {
+      if (unreachable.contains(to)) {
+        return false;
+      }
+      Sent sent = new Sent(from, to, bytes);
+      all.add(sent);
+      underWay.add(sent);
+      return true;
+    };
+  }
+
+  /// Makes a member unreachable. Notes that are on their way to it are lost.
+  public void cut(MemberId to) {
+    unreachable.add(to);
+    underWay.removeIf(sent -> sent.to().equals(to));
+  }
+
+  /// Drops all notes that are on their way.
+  public void lose() {
+    underWay.clear();
+  }
+
+  public void deliver() {
+    while (!underWay.isEmpty()) {
+      Sent next = underWay.remove();
+      Joined receiver = members.get(next.to());
+      if (receiver != null) {
+        receiver.calls().noted(next.from(), next.bytes(), receiver.answers());
+      }
+    }
+  }
+}

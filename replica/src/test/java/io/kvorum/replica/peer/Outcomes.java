@@ -1,0 +1,19 @@
+package io.kvorum.replica.peer;
+
+import java.util.ArrayList;
+import java.util.List;
+
+/// Records the answers and failures of questions.
+final class Outcomes<A extends PeerAnswer> implements PeerCalls.Callback<A> {
+  final List<Object> all = new ArrayList<>();
+
+  @Override
+  public void answered(A answer) {
+    all.add(answer);
+  }
+
+  @Override
+  public void failed(CallFailure failure) {
+    all.add(failure);
+  }
+}

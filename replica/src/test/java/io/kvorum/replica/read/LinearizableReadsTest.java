@@ -1,0 +1,280 @@
+package io.kvorum.replica.read;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kvorum.raft.membership.MemberId;
+import io.kvorum.replica.ManualClock;
+import io.kvorum.replica.ManualLoop;
+import io.kvorum.replica.proposal.LoopTasks;
+import io.kvorum.replica.read.LinearizableReads.Need;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+
+class LinearizableReadsTest {
+  private static final Optional<MemberId> MEMBER_5 = Optional.of(new MemberId(5));
+  private static final Optional<MemberId> MEMBER_9 = Optional.of(new MemberId(9));
+
+  private final ManualClock clock = new ManualClock();
+  private final ManualLoop loop = new ManualLoop();
+  private final AppliedIndex applied = new AppliedIndex(10);
+  private final List<Long> asked = new ArrayList<>();
+  private final LinearizableReads reads =
+      new LinearizableReads(
+          asked::add, applied, ReadLimits.of(Duration.ofSeconds(7)), clock, 1_000);
+
+  LinearizableReadsTest() {
+    reads.leaderChanged(MEMBER_5);
+  }
+
+  @Test
+  void roundConfirmedAtAnAppliedIndex_readIsReady() {
+    Outcome read = read();
+
+    reads.readIndexReady(1_000, 10);
+    loop.runAll();
+
+    assertThat(read.events).containsExactly("ready");
+  }
+
+  @Test
+  void roundConfirmedAheadOfApplied_readWaitsUntilItIsReached() {
+    Outcome read = read();
+
+    reads.readIndexReady(1_000, 12);
+    advanceTo(11);
+    assertThat(read.events).isEmpty();
+    advanceTo(12);
+
+    assertThat(read.events).containsExactly("ready");
+  }
+
+  @Test
+  void entriesScannedButNotApplied_roundConfirmed_onlyCoveredLeaseRequestsAreReady() {
+    advanceLookaheadTo(12);
+    Outcome covered = read(Need.LEASES);
+    reads.readIndexReady(1_000, 12);
+    Outcome range = read(Need.EFFECT);
+    reads.readIndexReady(1_001, 12);
+    Outcome beyond = read(Need.LEASES);
+    reads.readIndexReady(1_002, 13);
+    loop.runAll();
+
+    assertThat(covered.events).containsExactly("ready");
+    assertThat(range.events).isEmpty();
+    assertThat(beyond.events).isEmpty();
+    advanceTo(13);
+    assertThat(range.events).containsExactly("ready");
+    assertThat(beyond.events).containsExactly("ready");
+  }
+
+  @Test
+  void waitingReads_lookaheadAdvances_onlyCoveredLeaseRequestsAreReady() {
+    Outcome range = read(Need.EFFECT);
+    reads.readIndexReady(1_000, 11);
+    Outcome covered = read(Need.LEASES);
+    reads.readIndexReady(1_001, 12);
+    Outcome beyond = read(Need.LEASES);
+    reads.readIndexReady(1_002, 13);
+
+    advanceLookaheadTo(12);
+
+    assertThat(range.events).isEmpty();
+    assertThat(covered.events).containsExactly("ready");
+    assertThat(beyond.events).isEmpty();
+  }
+
+  @Test
+  void readArrivesDuringARound_joinsTheNextOne() {
+    Outcome first = read();
+    Outcome second = read();
+    Outcome third = read();
+    assertThat(asked).containsExactly(1_000L);
+
+    reads.readIndexReady(1_000, 10);
+    loop.runAll();
+
+    assertThat(first.events).containsExactly("ready");
+    assertThat(second.events).isEmpty();
+    assertThat(asked).containsExactly(1_000L, 1_001L);
+    reads.readIndexReady(1_001, 10);
+    assertThat(loop.waitingTasks()).isEqualTo(1);
+    loop.runAll();
+    assertThat(second.events).containsExactly("ready");
+    assertThat(third.events).containsExactly("ready");
+  }
+
+  @Test
+  void onlyMember_afterTheFirstConfirmedRead_asksNobody() {
+    reads.clusterHas(1);
+    Outcome first = read();
+    reads.readIndexReady(1_000, 12);
+    Outcome second = read();
+    advanceTo(12);
+    reads.readIndexReady(1_001, 12);
+    loop.runAll();
+    assertThat(List.of(first.events, second.events)).containsOnly(List.of("ready"));
+
+    Outcome third = read();
+    loop.runAll();
+
+    assertThat(third.events).containsExactly("ready");
+    assertThat(asked).containsExactly(1_000L, 1_001L);
+  }
+
+  @Test
+  void onlyMember_clusterHadOthersBefore_asksForEveryRead() {
+    reads.clusterHas(1);
+    reads.clusterHas(2);
+    reads.clusterHas(1);
+    read();
+    reads.readIndexReady(1_000, 10);
+
+    Outcome second = read();
+    loop.runAll();
+
+    assertThat(second.events).isEmpty();
+    assertThat(asked).containsExactly(1_000L, 1_001L);
+  }
+
+  @Test
+  void answerIsLost_roundIsRepeatedUnderANewToken_oldAnswerIsIgnored() {
+    Outcome read = read();
+
+    reads.tick(clock.advance(Duration.ofMillis(500)));
+    reads.readIndexReady(1_000, 10);
+    loop.runAll();
+
+    assertThat(asked).containsExactly(1_000L, 1_001L);
+    assertThat(read.events).isEmpty();
+  }
+
+  @Test
+  void leaderChanges_readSentToTheOldOneFails_waitingReadIsSentToTheNewOne() {
+    Outcome first = read();
+    Outcome second = read();
+
+    reads.leaderChanged(MEMBER_9);
+    loop.runAll();
+
+    assertThat(first.events).containsExactly(ReadFailure.LEADER_CHANGED);
+    assertThat(second.events).isEmpty();
+    assertThat(asked).containsExactly(1_000L, 1_001L);
+  }
+
+  @Test
+  void noLeader_roundAborted_readWaitsForOne() {
+    reads.leaderChanged(Optional.empty());
+    Outcome read = read();
+    reads.readIndexAborted(1_000);
+
+    reads.leaderChanged(MEMBER_9);
+    reads.readIndexReady(1_001, 10);
+    loop.runAll();
+
+    assertThat(read.events).containsExactly("ready");
+  }
+
+  @Test
+  void noLeader_requestTimeoutPasses_readTimesOut() {
+    reads.leaderChanged(Optional.empty());
+    Outcome read = read();
+    reads.readIndexAborted(1_000);
+
+    reads.tick(clock.advance(Duration.ofMillis(6_999)));
+    loop.runAll();
+    assertThat(read.events).isEmpty();
+    reads.tick(clock.advance(Duration.ofMillis(1)));
+    loop.runAll();
+
+    assertThat(read.events).containsExactly(ReadFailure.TIMED_OUT);
+  }
+
+  @Test
+  void appliedIndexDoesNotAdvance_requestTimeoutPasses_readTimesOutOnce() {
+    Outcome read = read();
+    reads.readIndexReady(1_000, 12);
+
+    reads.tick(clock.advance(Duration.ofSeconds(7)));
+    advanceTo(12);
+
+    assertThat(read.events).containsExactly(ReadFailure.TIMED_OUT);
+  }
+
+  @Test
+  void limitOfWaitingReads_reached_nextOneIsRefusedUntilOneIsDone() {
+    LinearizableReads one =
+        new LinearizableReads(
+            asked::add,
+            applied,
+            new ReadLimits(1, Duration.ofSeconds(7), Duration.ofMillis(500)),
+            clock,
+            1_000);
+    one.whenReady(loop, new Outcome());
+    Outcome refused = new Outcome();
+    Outcome admitted = new Outcome();
+
+    one.whenReady(loop, refused);
+    one.readIndexReady(1_000, 10);
+    one.whenReady(loop, admitted);
+    one.readIndexReady(1_001, 10);
+    loop.runAll();
+
+    assertThat(refused.events).containsExactly(ReadFailure.TOO_MANY_REQUESTS);
+    assertThat(admitted.events).containsExactly("ready");
+  }
+
+  @Test
+  void memberStops_everyWaitingReadFails() {
+    Outcome asking = read();
+    Outcome joining = read();
+
+    reads.close();
+    Outcome late = read();
+    loop.runAll();
+
+    assertThat(asking.events).containsExactly(ReadFailure.STOPPED);
+    assertThat(joining.events).containsExactly(ReadFailure.STOPPED);
+    assertThat(late.events).containsExactly(ReadFailure.STOPPED);
+  }
+
+  private Outcome read() {
+    return read(Need.EFFECT);
+  }
+
+  private Outcome read(Need need) {
+    Outcome outcome = new Outcome();
+    reads.whenReady(loop, need, outcome);
+    return outcome;
+  }
+
+  private void advanceLookaheadTo(long index) {
+    LoopTasks tasks = new LoopTasks();
+    applied.advanceLookaheadTo(index, tasks);
+    tasks.dispatch();
+    loop.runAll();
+  }
+
+  private void advanceTo(long index) {
+    LoopTasks tasks = new LoopTasks();
+    applied.advanceTo(index, tasks);
+    tasks.dispatch();
+    loop.runAll();
+  }
+
+  private static final class Outcome implements LinearizableReads.Callback {
+    final List<Object> events = new ArrayList<>();
+
+    @Override
+    public void ready() {
+      events.add("ready");
+    }
+
+    @Override
+    public void failed(ReadFailure failure) {
+      events.add(failure);
+    }
+  }
+}
