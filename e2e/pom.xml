@@ -80,6 +80,18 @@
       <artifactId>kvorum-proto</artifactId>
       <scope>test</scope>
     </dependency>
+    <!-- For the peer protocol messages that some tests forge. -->
+    <dependency>
+      <groupId>io.kvorum</groupId>
+      <artifactId>kvorum-raft</artifactId>
+      <scope>test</scope>
+      <exclusions>
+        <exclusion>
+          <groupId>*</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
     <dependency>
       <groupId>com.google.protobuf</groupId>
       <artifactId>protobuf-java</artifactId>

@@ -17,10 +17,6 @@
       <artifactId>kvorum-invariant</artifactId>
     </dependency>
     <dependency>
-      <groupId>io.kvorum</groupId>
-      <artifactId>kvorum-proto</artifactId>
-    </dependency>
-    <dependency>
       <groupId>com.google.protobuf</groupId>
       <artifactId>protobuf-java</artifactId>
     </dependency>
@@ -111,4 +107,12 @@
     </dependency>
   </dependencies>
 
+  <build>
+    <plugins>
+      <plugin>
+        <groupId>org.xolstice.maven.plugins</groupId>
+        <artifactId>protobuf-maven-plugin</artifactId>
+      </plugin>
+    </plugins>
+  </build>
 </project>

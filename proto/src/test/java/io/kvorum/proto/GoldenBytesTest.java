@@ -14,12 +14,7 @@ import com.google.protobuf.TextFormat.ParseException;
 import io.kvorum.proto.command.CommandProto;
 import io.kvorum.proto.command.LogCommand;
 import io.kvorum.proto.peer.CallProto;
-import io.kvorum.proto.peer.Envelope;
-import io.kvorum.proto.peer.Handshake;
-import io.kvorum.proto.peer.HandshakeReply;
 import io.kvorum.proto.peer.Note;
-import io.kvorum.proto.peer.PeerProto;
-import io.kvorum.proto.peer.SnapshotFrame;
 import io.kvorum.proto.storage.Alarms;
 import io.kvorum.proto.storage.AuthStatus;
 import io.kvorum.proto.storage.ClusterVersion;
@@ -45,10 +40,7 @@ import org.junit.jupiter.api.TestFactory;
 class GoldenBytesTest {
   private static final List<FileDescriptor> FILES =
       List.of(
-          CommandProto.getDescriptor(),
-          StorageProto.getDescriptor(),
-          PeerProto.getDescriptor(),
-          CallProto.getDescriptor());
+          CommandProto.getDescriptor(), StorageProto.getDescriptor(), CallProto.getDescriptor());
 
   private static final Map<String, Message> EMPTY_MESSAGES =
       Stream.<Message>of(
@@ -57,11 +49,7 @@ class GoldenBytesTest {
               Membership.getDefaultInstance(),
               ClusterVersion.getDefaultInstance(),
               AuthStatus.getDefaultInstance(),
-              Handshake.getDefaultInstance(),
-              HandshakeReply.getDefaultInstance(),
-              Envelope.getDefaultInstance(),
-              Note.getDefaultInstance(),
-              SnapshotFrame.getDefaultInstance())
+              Note.getDefaultInstance())
           .collect(
               Collectors.toMap(
                   message -> message.getDescriptorForType().getFullName(),
@@ -112,7 +100,7 @@ class GoldenBytesTest {
 
   private static List<GoldenCase> allCases() throws ParseException {
     List<GoldenCase> cases = new ArrayList<>();
-    for (String format : List.of("command", "storage", "peer", "call")) {
+    for (String format : List.of("command", "storage", "call")) {
       cases.addAll(
           GoldenCase.readAll(
               "/golden/" + format + ".txt",

@@ -92,17 +92,17 @@ class ArchitectureTest {
   void nettyAndPeerMessages_knownToThePeerTransportOnly() {
     noClasses()
         .that()
-        .resideOutsideOfPackage("io.kvorum.raft.peer")
+        .resideOutsideOfPackages("io.kvorum.raft.peer", "io.kvorum.raft.proto")
         .should()
         .dependOnClassesThat()
-        .resideInAnyPackage("io.netty..", "io.kvorum.proto..")
+        .resideInAnyPackage("io.netty..", "io.kvorum.raft.proto")
         .check(CLASSES);
     noClasses()
         .that()
         .resideInAPackage("io.kvorum.raft.peer")
         .should()
         .dependOnClassesThat()
-        .resideInAnyPackage("io.kvorum.proto.etcd..", "io.grpc..", "io.kvorum.raft.node..")
+        .resideInAPackage("io.kvorum.raft.node..")
         .check(CLASSES);
   }
 }

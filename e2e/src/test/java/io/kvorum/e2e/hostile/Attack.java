@@ -29,7 +29,7 @@ import io.kvorum.proto.etcd.WatchGrpc;
 import io.kvorum.proto.etcd.WatchRequest;
 import io.kvorum.proto.lock.LockGrpc;
 import io.kvorum.proto.lock.LockRequest;
-import io.kvorum.proto.peer.Handshake;
+import io.kvorum.raft.proto.Handshake;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -1,10 +1,10 @@
 package io.kvorum.raft.peer;
 
 import com.google.protobuf.CodedOutputStream;
-import io.kvorum.proto.peer.Envelope;
 import io.kvorum.raft.RaftMessage.SnapshotOffer;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.peer.WireCodec.Decoded;
+import io.kvorum.raft.proto.Envelope;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;

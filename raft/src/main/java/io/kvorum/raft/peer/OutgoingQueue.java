@@ -1,6 +1,6 @@
 package io.kvorum.raft.peer;
 
-import io.kvorum.proto.peer.Envelope;
+import io.kvorum.raft.proto.Envelope;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;

@@ -1,7 +1,7 @@
 package io.kvorum.raft.peer;
 
-import io.kvorum.proto.peer.HandshakeReply;
 import io.kvorum.raft.membership.MemberId;
+import io.kvorum.raft.proto.HandshakeReply;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;

@@ -58,7 +58,7 @@ final class PeerLink {
   }
 
   /// As above, for a message that is already encoded.
-  boolean send(io.kvorum.proto.peer.Envelope message) {
+  boolean send(io.kvorum.raft.proto.Envelope message) {
     int maxBytes = links.sockets().limits().messageBytes();
     if (message.getSerializedSize() > maxBytes) {
       LOG.atError()

@@ -2,10 +2,10 @@ package io.kvorum.raft.peer;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
-import io.kvorum.proto.peer.HandshakeReply;
 import io.kvorum.raft.Envelope;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.peer.PeerListener.Direction;
+import io.kvorum.raft.proto.HandshakeReply;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -103,7 +103,7 @@ public final class PeerLinks implements AutoCloseable {
     return send(peer, WireCodec.encodeInvitation(self.member(), peer));
   }
 
-  private boolean send(MemberId to, io.kvorum.proto.peer.Envelope message) {
+  private boolean send(MemberId to, io.kvorum.raft.proto.Envelope message) {
     PeerLink link = links.get(to);
     if (link != null) {
       return link.send(message);

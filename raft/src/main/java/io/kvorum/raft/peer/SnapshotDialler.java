@@ -1,8 +1,8 @@
 package io.kvorum.raft.peer;
 
-import io.kvorum.proto.peer.HandshakeReply;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.peer.Handshakes.Purpose;
+import io.kvorum.raft.proto.HandshakeReply;
 import io.kvorum.raft.snapshot.SnapshotConnection;
 import io.kvorum.raft.snapshot.SnapshotNetwork;
 import io.netty.channel.Channel;

@@ -2,30 +2,6 @@ package io.kvorum.raft.peer;
 
 import com.google.protobuf.ByteString;
 import io.kvorum.invariant.Invariant;
-import io.kvorum.proto.peer.AppendReply.Conflict;
-import io.kvorum.proto.peer.AppendReply.Matched;
-import io.kvorum.proto.peer.AppendReply.Outdated;
-import io.kvorum.proto.peer.AppendRequest;
-import io.kvorum.proto.peer.EntryKind;
-import io.kvorum.proto.peer.ForwardedProposal;
-import io.kvorum.proto.peer.HeartbeatReply;
-import io.kvorum.proto.peer.HeartbeatRequest;
-import io.kvorum.proto.peer.Part;
-import io.kvorum.proto.peer.Ping;
-import io.kvorum.proto.peer.Pong;
-import io.kvorum.proto.peer.PreVoteReply;
-import io.kvorum.proto.peer.PreVoteRequest;
-import io.kvorum.proto.peer.ProposalForward;
-import io.kvorum.proto.peer.ProposalForwardReply;
-import io.kvorum.proto.peer.ReadIndexReply;
-import io.kvorum.proto.peer.ReadIndexRequest;
-import io.kvorum.proto.peer.RefusedProposal;
-import io.kvorum.proto.peer.SnapshotInvitation;
-import io.kvorum.proto.peer.SnapshotOffer;
-import io.kvorum.proto.peer.TimeoutNow;
-import io.kvorum.proto.peer.TransferForward;
-import io.kvorum.proto.peer.VoteReply;
-import io.kvorum.proto.peer.VoteRequest;
 import io.kvorum.raft.Entry;
 import io.kvorum.raft.EntryId;
 import io.kvorum.raft.Envelope;
@@ -33,6 +9,30 @@ import io.kvorum.raft.ProposalRefusal;
 import io.kvorum.raft.RaftMessage;
 import io.kvorum.raft.membership.Configuration;
 import io.kvorum.raft.membership.MemberId;
+import io.kvorum.raft.proto.AppendReply.Conflict;
+import io.kvorum.raft.proto.AppendReply.Matched;
+import io.kvorum.raft.proto.AppendReply.Outdated;
+import io.kvorum.raft.proto.AppendRequest;
+import io.kvorum.raft.proto.EntryKind;
+import io.kvorum.raft.proto.ForwardedProposal;
+import io.kvorum.raft.proto.HeartbeatReply;
+import io.kvorum.raft.proto.HeartbeatRequest;
+import io.kvorum.raft.proto.Part;
+import io.kvorum.raft.proto.Ping;
+import io.kvorum.raft.proto.Pong;
+import io.kvorum.raft.proto.PreVoteReply;
+import io.kvorum.raft.proto.PreVoteRequest;
+import io.kvorum.raft.proto.ProposalForward;
+import io.kvorum.raft.proto.ProposalForwardReply;
+import io.kvorum.raft.proto.ReadIndexReply;
+import io.kvorum.raft.proto.ReadIndexRequest;
+import io.kvorum.raft.proto.RefusedProposal;
+import io.kvorum.raft.proto.SnapshotInvitation;
+import io.kvorum.raft.proto.SnapshotOffer;
+import io.kvorum.raft.proto.TimeoutNow;
+import io.kvorum.raft.proto.TransferForward;
+import io.kvorum.raft.proto.VoteReply;
+import io.kvorum.raft.proto.VoteRequest;
 import io.kvorum.raft.quorum.VoteTally.Answer;
 import java.util.Collection;
 import java.util.Iterator;
@@ -48,9 +48,9 @@ public final class WireCodec {
   private WireCodec() {}
 
   /// Encodes a message.
-  public static io.kvorum.proto.peer.Envelope encode(Envelope envelope) {
+  public static io.kvorum.raft.proto.Envelope encode(Envelope envelope) {
     var wire =
-        io.kvorum.proto.peer.Envelope.newBuilder()
+        io.kvorum.raft.proto.Envelope.newBuilder()
             .setFrom(envelope.from().value())
             .setTo(envelope.to().value())
             .setTerm(envelope.term());
@@ -113,40 +113,40 @@ public final class WireCodec {
   }
 
   /// Encodes a note.
-  static io.kvorum.proto.peer.Envelope encodeNote(MemberId from, MemberId to, ByteString note) {
+  static io.kvorum.raft.proto.Envelope encodeNote(MemberId from, MemberId to, ByteString note) {
     Invariant.check(note.size() <= NOTE_BYTES, "a note of %d bytes is too long", note.size());
     return addressed(from, to).setNote(note).build();
   }
 
   /// Encodes a ping.
-  static io.kvorum.proto.peer.Envelope encodePing(MemberId from, MemberId to, long number) {
+  static io.kvorum.raft.proto.Envelope encodePing(MemberId from, MemberId to, long number) {
     return addressed(from, to).setPing(Ping.newBuilder().setNumber(number)).build();
   }
 
   /// Encodes the answer to a ping.
-  static io.kvorum.proto.peer.Envelope encodePong(MemberId from, MemberId to, long number) {
+  static io.kvorum.raft.proto.Envelope encodePong(MemberId from, MemberId to, long number) {
     return addressed(from, to).setPong(Pong.newBuilder().setNumber(number)).build();
   }
 
   /// Encodes the request to open a connection for a snapshot.
-  static io.kvorum.proto.peer.Envelope encodeInvitation(MemberId from, MemberId to) {
+  static io.kvorum.raft.proto.Envelope encodeInvitation(MemberId from, MemberId to) {
     return addressed(from, to)
         .setSnapshotInvitation(SnapshotInvitation.getDefaultInstance())
         .build();
   }
 
-  private static io.kvorum.proto.peer.Envelope.Builder addressed(MemberId from, MemberId to) {
-    return io.kvorum.proto.peer.Envelope.newBuilder().setFrom(from.value()).setTo(to.value());
+  private static io.kvorum.raft.proto.Envelope.Builder addressed(MemberId from, MemberId to) {
+    return io.kvorum.raft.proto.Envelope.newBuilder().setFrom(from.value()).setTo(to.value());
   }
 
   /// Splits a message that is longer than a frame into parts of `partBytes`.
-  static Iterator<io.kvorum.proto.peer.Envelope> parts(
-      io.kvorum.proto.peer.Envelope message, int partBytes) {
+  static Iterator<io.kvorum.raft.proto.Envelope> parts(
+      io.kvorum.raft.proto.Envelope message, int partBytes) {
     ByteString whole = message.toByteString();
     return IntStream.iterate(0, from -> from < whole.size(), from -> from + partBytes)
         .mapToObj(
             from ->
-                io.kvorum.proto.peer.Envelope.newBuilder()
+                io.kvorum.raft.proto.Envelope.newBuilder()
                     .setFrom(message.getFrom())
                     .setTo(message.getTo())
                     .setPart(
@@ -207,7 +207,7 @@ public final class WireCodec {
       index++;
       Invariant.check(entry.index() == index, "entry %s is sent as index %d", entry.id(), index);
       wire.addEntries(
-          io.kvorum.proto.peer.Entry.newBuilder()
+          io.kvorum.raft.proto.Entry.newBuilder()
               .setTerm(entry.term())
               .setKind(kind(entry.kind()))
               .setPayload(entry.payload()));
@@ -215,8 +215,8 @@ public final class WireCodec {
     return wire.build();
   }
 
-  private static io.kvorum.proto.peer.AppendReply appendReply(RaftMessage.AppendReply reply) {
-    var wire = io.kvorum.proto.peer.AppendReply.newBuilder();
+  private static io.kvorum.raft.proto.AppendReply appendReply(RaftMessage.AppendReply reply) {
+    var wire = io.kvorum.raft.proto.AppendReply.newBuilder();
     switch (reply) {
       case RaftMessage.AppendReply.Matched(var matchIndex) ->
           wire.setMatched(Matched.newBuilder().setMatchIndex(matchIndex));
@@ -228,10 +228,10 @@ public final class WireCodec {
     return wire.build();
   }
 
-  private static io.kvorum.proto.peer.EntryId id(EntryId id) {
+  private static io.kvorum.raft.proto.EntryId id(EntryId id) {
     return id.equals(EntryId.NONE)
-        ? io.kvorum.proto.peer.EntryId.getDefaultInstance()
-        : io.kvorum.proto.peer.EntryId.newBuilder().setTerm(id.term()).setIndex(id.index()).build();
+        ? io.kvorum.raft.proto.EntryId.getDefaultInstance()
+        : io.kvorum.raft.proto.EntryId.newBuilder().setTerm(id.term()).setIndex(id.index()).build();
   }
 
   private static EntryKind kind(io.kvorum.raft.EntryKind kind) {
@@ -266,8 +266,8 @@ public final class WireCodec {
     };
   }
 
-  private static io.kvorum.proto.peer.Configuration configuration(Configuration configuration) {
-    return io.kvorum.proto.peer.Configuration.newBuilder()
+  private static io.kvorum.raft.proto.Configuration configuration(Configuration configuration) {
+    return io.kvorum.raft.proto.Configuration.newBuilder()
         .addAllVoters(values(configuration.voters()))
         .addAllOutgoingVoters(values(configuration.outgoing()))
         .addAllLearners(values(configuration.learners()))

@@ -4,10 +4,6 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.UnsafeByteOperations;
-import io.kvorum.proto.peer.AppendRequest;
-import io.kvorum.proto.peer.ProposalForward;
-import io.kvorum.proto.peer.ProposalForwardReply;
-import io.kvorum.proto.peer.RefusedProposal;
 import io.kvorum.raft.Entry;
 import io.kvorum.raft.EntryId;
 import io.kvorum.raft.EntryKind;
@@ -18,6 +14,10 @@ import io.kvorum.raft.SnapshotMarker;
 import io.kvorum.raft.membership.Configuration;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.peer.WireCodec.Decoded;
+import io.kvorum.raft.proto.AppendRequest;
+import io.kvorum.raft.proto.ProposalForward;
+import io.kvorum.raft.proto.ProposalForwardReply;
+import io.kvorum.raft.proto.RefusedProposal;
 import io.kvorum.raft.quorum.VoteTally.Answer;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -37,7 +37,7 @@ final class WireReader {
     try {
       CodedInputStream in = UnsafeByteOperations.unsafeWrap(frame).newCodedInput();
       in.enableAliasing(true);
-      var wire = io.kvorum.proto.peer.Envelope.parseFrom(in);
+      var wire = io.kvorum.raft.proto.Envelope.parseFrom(in);
       MemberId from = new MemberId(wire.getFrom());
       MemberId to = new MemberId(wire.getTo());
       if (wire.hasNote()) {
@@ -72,7 +72,7 @@ final class WireReader {
     }
   }
 
-  private static List<RaftMessage> messages(io.kvorum.proto.peer.Envelope wire)
+  private static List<RaftMessage> messages(io.kvorum.raft.proto.Envelope wire)
       throws UnknownKind, MalformedMessage {
     return switch (wire.getMessageCase()) {
       case PROPOSAL_FORWARD -> forwarded(wire.getProposalForward());
@@ -81,7 +81,7 @@ final class WireReader {
     };
   }
 
-  private static RaftMessage message(io.kvorum.proto.peer.Envelope wire)
+  private static RaftMessage message(io.kvorum.raft.proto.Envelope wire)
       throws UnknownKind, MalformedMessage {
     return switch (wire.getMessageCase()) {
       case PRE_VOTE_REQUEST -> {
@@ -169,7 +169,7 @@ final class WireReader {
     return new RaftMessage.AppendEntries(previous, entries, position(wire.getCommitIndex()));
   }
 
-  private static RaftMessage appendReply(io.kvorum.proto.peer.AppendReply wire)
+  private static RaftMessage appendReply(io.kvorum.raft.proto.AppendReply wire)
       throws UnknownKind, MalformedMessage {
     return switch (wire.getOutcomeCase()) {
       case MATCHED ->
@@ -182,7 +182,7 @@ final class WireReader {
     };
   }
 
-  private static RaftMessage readIndexReply(io.kvorum.proto.peer.ReadIndexReply wire)
+  private static RaftMessage readIndexReply(io.kvorum.raft.proto.ReadIndexReply wire)
       throws UnknownKind, MalformedMessage {
     return switch (wire.getOutcomeCase()) {
       case INDEX -> new RaftMessage.ReadIndexReply(wire.getToken(), position(wire.getIndex()));
@@ -225,7 +225,7 @@ final class WireReader {
     };
   }
 
-  private static Configuration configuration(io.kvorum.proto.peer.Configuration wire)
+  private static Configuration configuration(io.kvorum.raft.proto.Configuration wire)
       throws MalformedMessage {
     NavigableSet<MemberId> voters = members(wire.getVotersList());
     NavigableSet<MemberId> outgoing = members(wire.getOutgoingVotersList());
@@ -256,7 +256,7 @@ final class WireReader {
     return members;
   }
 
-  private static EntryId id(io.kvorum.proto.peer.EntryId wire) throws MalformedMessage {
+  private static EntryId id(io.kvorum.raft.proto.EntryId wire) throws MalformedMessage {
     return new EntryId(position(wire.getTerm()), position(wire.getIndex()));
   }
 

@@ -13,10 +13,10 @@ import static io.kvorum.raft.peer.PeerFixture.numbered;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import io.kvorum.proto.peer.HandshakeReply;
 import io.kvorum.raft.Envelope;
 import io.kvorum.raft.RaftMessage;
 import io.kvorum.raft.peer.WireCodec.Decoded;
+import io.kvorum.raft.proto.HandshakeReply;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.net.InetAddress;

@@ -13,12 +13,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
-import io.kvorum.proto.peer.Envelope;
-import io.kvorum.proto.peer.HandshakeReply.Verdict;
-import io.kvorum.proto.peer.Part;
 import io.kvorum.raft.log.FaultyFiles;
 import io.kvorum.raft.log.FaultyFiles.Operation;
 import io.kvorum.raft.membership.MemberId;
+import io.kvorum.raft.proto.Envelope;
+import io.kvorum.raft.proto.HandshakeReply.Verdict;
+import io.kvorum.raft.proto.Part;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.net.InetAddress;

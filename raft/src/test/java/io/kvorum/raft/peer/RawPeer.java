@@ -1,8 +1,8 @@
 package io.kvorum.raft.peer;
 
 import com.google.protobuf.ByteString;
-import io.kvorum.proto.peer.Handshake;
-import io.kvorum.proto.peer.HandshakeReply;
+import io.kvorum.raft.proto.Handshake;
+import io.kvorum.raft.proto.HandshakeReply;
 import java.io.Closeable;
 import java.io.DataInputStream;
 import java.io.IOException;
