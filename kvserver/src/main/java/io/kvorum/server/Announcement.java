@@ -1,14 +1,14 @@
 package io.kvorum.server;
 
-import io.kvorum.proto.command.ClusterVersion;
-import io.kvorum.proto.command.LogCommand;
-import io.kvorum.proto.command.MemberAttributes;
 import io.kvorum.replica.command.ApplyResult;
 import io.kvorum.replica.command.FeatureLevel;
 import io.kvorum.replica.command.Requester;
 import io.kvorum.replica.membership.MemberIds;
 import io.kvorum.replica.proposal.ProposalFailure;
 import io.kvorum.replica.proposal.Proposals;
+import io.kvorum.replica.proto.command.ClusterVersion;
+import io.kvorum.replica.proto.command.LogCommand;
+import io.kvorum.replica.proto.command.MemberAttributes;
 import io.kvorum.replica.state.ClusterState;
 import io.kvorum.server.config.MemberConfig;
 import java.time.Duration;

@@ -2,7 +2,6 @@ package io.kvorum.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.proto.storage.Membership;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.replica.ManualClock;
 import io.kvorum.replica.ManualLoop;
@@ -10,6 +9,7 @@ import io.kvorum.replica.command.ProposalId.Proposer;
 import io.kvorum.replica.proposal.ApplyBacklog;
 import io.kvorum.replica.proposal.ProposalLimits;
 import io.kvorum.replica.proposal.Proposals;
+import io.kvorum.replica.proto.storage.Membership;
 import io.kvorum.replica.state.Alarms;
 import io.kvorum.replica.state.ClusterState;
 import java.io.IOException;

@@ -45,8 +45,8 @@ class SilentPeerTest {
         ExecutorService executor = Executors.newCachedThreadPool();
         ServerSocket first = silentPeer();
         ServerSocket second = silentPeer()) {
-      io.kvorum.proto.storage.Member peers =
-          io.kvorum.proto.storage.Member.newBuilder()
+      io.kvorum.replica.proto.storage.Member peers =
+          io.kvorum.replica.proto.storage.Member.newBuilder()
               .addPeerUrls("http://127.0.0.1:" + first.getLocalPort())
               .addPeerUrls("http://127.0.0.1:" + second.getLocalPort())
               .addPeerUrls(running.peerUrl())
@@ -71,8 +71,8 @@ class SilentPeerTest {
     TlsConfig tls = joiner.config(List.of(joiner), "--peer-auto-tls").encryption().members();
     try (ExecutorService executor = Executors.newCachedThreadPool();
         ServerSocket peer = silentPeer()) {
-      io.kvorum.proto.storage.Member member =
-          io.kvorum.proto.storage.Member.newBuilder()
+      io.kvorum.replica.proto.storage.Member member =
+          io.kvorum.replica.proto.storage.Member.newBuilder()
               .addPeerUrls("https://127.0.0.1:" + peer.getLocalPort())
               .build();
 

@@ -19,9 +19,14 @@ import io.kvorum.proto.etcd.WatchGrpc;
 import io.kvorum.proto.lock.LockGrpc;
 import io.kvorum.proto.lock.V3LockProto;
 import io.kvorum.proto.mvcc.KvProto;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /// Compares the generated client API, line by line, with the one that existing etcd clients use.
@@ -89,6 +94,10 @@ class EtcdApiTest {
   }
 
   private static List<String> table(Predicate<String> wanted) {
-    return TextResource.linesOf("/etcd-v3-api.txt").stream().filter(wanted).toList();
+    try (Stream<String> lines = Files.lines(Path.of("src/test/resources/etcd-v3-api.txt"))) {
+      return lines.filter(line -> !line.startsWith("#")).filter(wanted).toList();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 }

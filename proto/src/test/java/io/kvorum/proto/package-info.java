@@ -1,9 +1,5 @@
-/// Tests what others rely on: the client API that etcd clients know, and the bytes that members
-/// store and send. All other packages below this one are generated.
-///
-/// Start with `EtcdApiTest` for the API and `GoldenBytesTest` for our own formats. Their tables are
-/// the resources `etcd-v3-api.txt` and `golden/*.txt`. The module only depends on the generated
-/// classes.
+/// Checks that the generated API matches the one that etcd clients expect, as listed in the
+/// resource `etcd-v3-api.txt`. Start with `EtcdApiTest`.
 @NullMarked
 package io.kvorum.proto;
 

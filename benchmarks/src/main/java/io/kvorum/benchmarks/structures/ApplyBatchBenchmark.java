@@ -2,7 +2,6 @@ package io.kvorum.benchmarks.structures;
 
 import com.google.protobuf.ByteString;
 import io.kvorum.mvcc.MvccStore;
-import io.kvorum.proto.command.LogCommand;
 import io.kvorum.proto.etcd.Compare;
 import io.kvorum.proto.etcd.PutRequest;
 import io.kvorum.proto.etcd.RequestOp;
@@ -11,6 +10,7 @@ import io.kvorum.raft.membership.MemberId;
 import io.kvorum.replica.command.CommandCodec;
 import io.kvorum.replica.command.ProposalId;
 import io.kvorum.replica.command.Requester;
+import io.kvorum.replica.proto.command.LogCommand;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

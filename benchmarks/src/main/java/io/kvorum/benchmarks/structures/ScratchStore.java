@@ -4,7 +4,7 @@ import io.kvorum.e2e.Directories;
 import io.kvorum.mvcc.ApplyBatch;
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.mvcc.StoreOptions;
-import io.kvorum.proto.storage.Member;
+import io.kvorum.replica.proto.storage.Member;
 import io.kvorum.replica.state.ClusterState;
 import java.io.IOException;
 import java.nio.file.Files;

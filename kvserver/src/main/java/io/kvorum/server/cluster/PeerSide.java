@@ -1,7 +1,6 @@
 package io.kvorum.server.cluster;
 
 import com.google.protobuf.ByteString;
-import io.kvorum.proto.storage.Member;
 import io.kvorum.raft.Envelope;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.node.RaftNode;
@@ -23,6 +22,7 @@ import io.kvorum.replica.membership.MemberListJson;
 import io.kvorum.replica.peer.Connections;
 import io.kvorum.replica.peer.PeerCalls;
 import io.kvorum.replica.peer.PeerHandler;
+import io.kvorum.replica.proto.storage.Member;
 import io.kvorum.replica.state.ClusterState;
 import io.kvorum.server.config.MemberConfig;
 import java.io.IOException;

@@ -1,10 +1,10 @@
 package io.kvorum.server.cluster;
 
-import io.kvorum.proto.storage.Member;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.replica.membership.MemberIds;
 import io.kvorum.replica.membership.MemberListJson;
 import io.kvorum.replica.membership.ReachedVersion;
+import io.kvorum.replica.proto.storage.Member;
 import io.kvorum.server.config.InitialCluster;
 import io.kvorum.server.config.MemberConfig.TlsConfig;
 import io.kvorum.server.logging.StartupWait;

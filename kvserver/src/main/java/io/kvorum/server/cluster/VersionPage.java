@@ -1,7 +1,7 @@
 package io.kvorum.server.cluster;
 
-import io.kvorum.proto.storage.ClusterVersion;
 import io.kvorum.replica.command.FeatureLevel;
+import io.kvorum.replica.proto.storage.ClusterVersion;
 import io.kvorum.replica.state.ClusterState;
 import io.kvorum.server.config.MemberConfig;
 import java.util.Optional;

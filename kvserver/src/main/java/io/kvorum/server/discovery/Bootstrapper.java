@@ -1,7 +1,6 @@
 package io.kvorum.server.discovery;
 
 import io.kvorum.backup.EtcdImport;
-import io.kvorum.proto.storage.Member;
 import io.kvorum.raft.log.LogOptions;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.replica.command.ApiVersion;
@@ -13,6 +12,7 @@ import io.kvorum.replica.data.MemberFiles;
 import io.kvorum.replica.membership.ListenUrl;
 import io.kvorum.replica.membership.MemberIds;
 import io.kvorum.replica.membership.ReachedVersion;
+import io.kvorum.replica.proto.storage.Member;
 import io.kvorum.server.cluster.RemoteCluster;
 import io.kvorum.server.config.MemberConfig;
 import io.kvorum.server.config.MemberConfig.Discovery;

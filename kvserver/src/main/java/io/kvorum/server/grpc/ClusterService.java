@@ -1,9 +1,6 @@
 package io.kvorum.server.grpc;
 
 import io.grpc.stub.StreamObserver;
-import io.kvorum.proto.command.LogCommand;
-import io.kvorum.proto.command.MemberAddresses;
-import io.kvorum.proto.command.MemberChange;
 import io.kvorum.proto.etcd.ClusterGrpc;
 import io.kvorum.proto.etcd.Member;
 import io.kvorum.proto.etcd.MemberAddRequest;
@@ -18,6 +15,9 @@ import io.kvorum.proto.etcd.MemberUpdateRequest;
 import io.kvorum.proto.etcd.MemberUpdateResponse;
 import io.kvorum.replica.command.MembershipRefusal;
 import io.kvorum.replica.membership.Reconfiguration;
+import io.kvorum.replica.proto.command.LogCommand;
+import io.kvorum.replica.proto.command.MemberAddresses;
+import io.kvorum.replica.proto.command.MemberChange;
 import io.kvorum.server.grpc.call.ConfirmedReads;
 import io.kvorum.server.grpc.call.GrpcErrors;
 import io.kvorum.server.grpc.call.Reply;

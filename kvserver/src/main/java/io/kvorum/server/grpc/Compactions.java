@@ -1,11 +1,11 @@
 package io.kvorum.server.grpc;
 
 import io.grpc.Status;
-import io.kvorum.proto.command.LogCommand;
 import io.kvorum.proto.etcd.CompactionRequest;
 import io.kvorum.proto.etcd.CompactionResponse;
 import io.kvorum.replica.command.ApplyResult;
 import io.kvorum.replica.command.Rejection;
+import io.kvorum.replica.proto.command.LogCommand;
 import io.kvorum.server.grpc.call.GrpcErrors;
 import io.kvorum.server.grpc.call.Reply;
 import io.kvorum.server.grpc.call.ResponseHeaders;

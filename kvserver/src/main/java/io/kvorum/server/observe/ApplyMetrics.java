@@ -1,7 +1,5 @@
 package io.kvorum.server.observe;
 
-import io.kvorum.proto.command.LogCommand;
-import io.kvorum.proto.command.LogCommand.CommandCase;
 import io.kvorum.proto.etcd.PutRequest;
 import io.kvorum.proto.etcd.RequestOp;
 import io.kvorum.proto.etcd.TxnRequest;
@@ -9,6 +7,8 @@ import io.kvorum.proto.etcd.TxnResponse;
 import io.kvorum.replica.apply.ApplyMeter;
 import io.kvorum.replica.command.ApplyResult;
 import io.kvorum.replica.command.CommandTraits;
+import io.kvorum.replica.proto.command.LogCommand;
+import io.kvorum.replica.proto.command.LogCommand.CommandCase;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.Timer;
 import java.time.Duration;

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.grpc.Status;
-import io.kvorum.proto.command.MemberChange;
 import io.kvorum.proto.etcd.ClusterGrpc;
 import io.kvorum.proto.etcd.ClusterGrpc.ClusterBlockingStub;
 import io.kvorum.proto.etcd.KVGrpc;
@@ -24,6 +23,7 @@ import io.kvorum.replica.auth.AuthRecords;
 import io.kvorum.replica.command.MembershipRefusal;
 import io.kvorum.replica.command.Rejection;
 import io.kvorum.replica.proposal.ProposalFailure;
+import io.kvorum.replica.proto.command.MemberChange;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
-import io.kvorum.proto.command.LogCommand;
 import io.kvorum.proto.etcd.AlarmMember;
 import io.kvorum.proto.etcd.AlarmRequest;
 import io.kvorum.proto.etcd.AlarmRequest.AlarmAction;
@@ -27,6 +26,7 @@ import io.kvorum.proto.etcd.MemberListRequest;
 import io.kvorum.proto.etcd.MemberListResponse;
 import io.kvorum.proto.etcd.StatusRequest;
 import io.kvorum.proto.etcd.StatusResponse;
+import io.kvorum.replica.proto.command.LogCommand;
 import io.kvorum.replica.read.ReadFailure;
 import java.nio.file.Path;
 import java.util.List;

@@ -18,8 +18,6 @@ import io.kvorum.mvcc.StoreOptions;
 import io.kvorum.mvcc.WriteTxn;
 import io.kvorum.proto.etcd.AlarmMember;
 import io.kvorum.proto.etcd.Member;
-import io.kvorum.proto.storage.ClusterVersion;
-import io.kvorum.proto.storage.Membership;
 import io.kvorum.raft.RoleKind;
 import io.kvorum.raft.membership.ConfigChange;
 import io.kvorum.raft.membership.MemberId;
@@ -35,6 +33,8 @@ import io.kvorum.replica.membership.LeadershipMoves;
 import io.kvorum.replica.membership.Reconfiguration;
 import io.kvorum.replica.membership.ReconfigurationChecks;
 import io.kvorum.replica.peer.Connections;
+import io.kvorum.replica.proto.storage.ClusterVersion;
+import io.kvorum.replica.proto.storage.Membership;
 import io.kvorum.replica.read.LinearizableReads;
 import io.kvorum.replica.read.ReadFailure;
 import io.kvorum.replica.state.ClusterState;
@@ -242,17 +242,17 @@ final class ServedStore implements AutoCloseable {
 
   /// Returns the scripted alarms, members and version as if they were in the store.
   private ClusterState cluster() {
-    var raised = io.kvorum.proto.storage.Alarms.newBuilder().setVersion(1);
+    var raised = io.kvorum.replica.proto.storage.Alarms.newBuilder().setVersion(1);
     for (AlarmMember alarm : alarms) {
       raised.addAlarms(
-          io.kvorum.proto.storage.Alarm.newBuilder()
+          io.kvorum.replica.proto.storage.Alarm.newBuilder()
               .setMemberId(alarm.getMemberID())
               .setType(alarm.getAlarm()));
     }
     Membership.Builder membership = Membership.newBuilder().setVersion(1);
     for (Member member : MEMBERS) {
       membership.addMembers(
-          io.kvorum.proto.storage.Member.newBuilder()
+          io.kvorum.replica.proto.storage.Member.newBuilder()
               .setId(member.getID())
               .setName(member.getName())
               .addAllPeerUrls(member.getPeerURLsList())

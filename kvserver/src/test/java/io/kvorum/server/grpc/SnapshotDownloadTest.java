@@ -10,7 +10,7 @@ import io.grpc.stub.ClientResponseObserver;
 import io.kvorum.proto.etcd.MaintenanceGrpc;
 import io.kvorum.proto.etcd.SnapshotRequest;
 import io.kvorum.proto.etcd.SnapshotResponse;
-import io.kvorum.proto.storage.Member;
+import io.kvorum.replica.proto.storage.Member;
 import io.kvorum.replica.state.ClusterState;
 import java.nio.file.Path;
 import java.security.MessageDigest;

@@ -1,7 +1,7 @@
 package io.kvorum.replica.apply;
 
-import io.kvorum.proto.command.LogCommand;
 import io.kvorum.replica.command.ApplyResult;
+import io.kvorum.replica.proto.command.LogCommand;
 
 /// Measures the work of the thread `apply`. The thread calls these methods itself, so they must not
 /// block.

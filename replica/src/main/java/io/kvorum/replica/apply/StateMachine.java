@@ -1,7 +1,6 @@
 package io.kvorum.replica.apply;
 
 import io.kvorum.mvcc.MvccStore;
-import io.kvorum.proto.command.LogCommand;
 import io.kvorum.replica.auth.AuthCommands;
 import io.kvorum.replica.auth.AuthState;
 import io.kvorum.replica.auth.SimpleTokens;
@@ -14,6 +13,7 @@ import io.kvorum.replica.kv.TxnCommand;
 import io.kvorum.replica.lease.LeaseCommands;
 import io.kvorum.replica.maintenance.AlarmCommands;
 import io.kvorum.replica.membership.MembershipCommands;
+import io.kvorum.replica.proto.command.LogCommand;
 import io.kvorum.replica.state.ClusterState;
 import java.util.Optional;
 

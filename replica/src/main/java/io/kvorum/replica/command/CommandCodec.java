@@ -7,9 +7,9 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.WireFormat;
 import io.kvorum.invariant.Invariant;
 import io.kvorum.invariant.InvariantViolation;
-import io.kvorum.proto.command.CheckedUser;
-import io.kvorum.proto.command.LogCommand;
-import io.kvorum.proto.command.LogCommand.CommandCase;
+import io.kvorum.replica.proto.command.CheckedUser;
+import io.kvorum.replica.proto.command.LogCommand;
+import io.kvorum.replica.proto.command.LogCommand.CommandCase;
 import java.io.IOException;
 
 /// Encodes commands as payloads of log entries, and decodes them.

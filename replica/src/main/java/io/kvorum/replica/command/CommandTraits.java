@@ -11,7 +11,7 @@ import static io.kvorum.replica.command.CommandTraits.RefusedUnder.ANY_ALARM;
 import static io.kvorum.replica.command.CommandTraits.RefusedUnder.CORRUPT;
 import static io.kvorum.replica.command.CommandTraits.RefusedUnder.NO_ALARM;
 
-import io.kvorum.proto.command.LogCommand.CommandCase;
+import io.kvorum.replica.proto.command.LogCommand.CommandCase;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.Objects;

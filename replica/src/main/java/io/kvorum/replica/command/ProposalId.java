@@ -1,7 +1,7 @@
 package io.kvorum.replica.command;
 
-import io.kvorum.proto.command.LogCommand;
 import io.kvorum.raft.membership.MemberId;
+import io.kvorum.replica.proto.command.LogCommand;
 
 /// The identity of a proposal in the log. A result is only given to a request of the same member
 /// and the same boot (raft-B4).

@@ -1,6 +1,6 @@
 package io.kvorum.replica.command;
 
-import io.kvorum.proto.command.LogCommand;
+import io.kvorum.replica.proto.command.LogCommand;
 
 /// Who requested a command. The proposing member states it, and the command carries it to all
 /// members.

@@ -1,8 +1,6 @@
 package io.kvorum.replica.data;
 
 import com.google.protobuf.ByteString;
-import io.kvorum.proto.command.LogCommand;
-import io.kvorum.proto.command.MemberChange;
 import io.kvorum.raft.Ballot;
 import io.kvorum.raft.Entry;
 import io.kvorum.raft.EntryId;
@@ -15,6 +13,8 @@ import io.kvorum.raft.membership.MemberId;
 import io.kvorum.replica.command.CommandCodec;
 import io.kvorum.replica.command.ProposalId;
 import io.kvorum.replica.command.Requester;
+import io.kvorum.replica.proto.command.LogCommand;
+import io.kvorum.replica.proto.command.MemberChange;
 import io.kvorum.replica.state.ClusterState;
 import java.io.IOException;
 import java.util.List;

@@ -4,11 +4,11 @@ import com.google.protobuf.ByteString;
 import io.kvorum.lease.LeaseId;
 import io.kvorum.mvcc.ApplyBatch;
 import io.kvorum.mvcc.KeyRange;
-import io.kvorum.proto.command.LogCommand;
 import io.kvorum.proto.etcd.Compare;
 import io.kvorum.proto.etcd.DeleteRangeRequest;
 import io.kvorum.proto.etcd.TxnRequest;
 import io.kvorum.replica.command.CommandTraits;
+import io.kvorum.replica.proto.command.LogCommand;
 import java.util.List;
 
 /// Predicts which commands may scan or change many keys. Each of them starts a new batch, so that

@@ -1,6 +1,5 @@
 package io.kvorum.replica.maintenance;
 
-import io.kvorum.proto.command.LogCommand;
 import io.kvorum.proto.etcd.AlarmMember;
 import io.kvorum.proto.etcd.AlarmRequest;
 import io.kvorum.proto.etcd.AlarmResponse;
@@ -13,6 +12,7 @@ import io.kvorum.replica.command.CommandTraits.RefusedUnder;
 import io.kvorum.replica.command.Execution;
 import io.kvorum.replica.command.Rejection;
 import io.kvorum.replica.kv.TxnPath;
+import io.kvorum.replica.proto.command.LogCommand;
 import io.kvorum.replica.state.Alarms;
 import io.kvorum.replica.state.Alarms.Alarm;
 import io.kvorum.replica.state.StoredFact;

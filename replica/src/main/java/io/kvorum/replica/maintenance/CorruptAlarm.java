@@ -1,6 +1,5 @@
 package io.kvorum.replica.maintenance;
 
-import io.kvorum.proto.command.LogCommand;
 import io.kvorum.proto.etcd.AlarmRequest;
 import io.kvorum.proto.etcd.AlarmType;
 import io.kvorum.raft.membership.MemberId;
@@ -8,6 +7,7 @@ import io.kvorum.replica.command.ApplyResult;
 import io.kvorum.replica.command.Requester;
 import io.kvorum.replica.proposal.ProposalFailure;
 import io.kvorum.replica.proposal.Proposals;
+import io.kvorum.replica.proto.command.LogCommand;
 import io.kvorum.replica.state.ClusterState;
 import java.util.function.Supplier;
 import org.slf4j.Logger;

@@ -1,12 +1,12 @@
 package io.kvorum.replica.maintenance;
 
-import io.kvorum.proto.command.LogCommand;
 import io.kvorum.proto.etcd.CompactionRequest;
 import io.kvorum.replica.command.ApplyResult;
 import io.kvorum.replica.command.Rejection;
 import io.kvorum.replica.command.Requester;
 import io.kvorum.replica.proposal.ProposalFailure;
 import io.kvorum.replica.proposal.Proposals;
+import io.kvorum.replica.proto.command.LogCommand;
 import java.util.Queue;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.function.BooleanSupplier;

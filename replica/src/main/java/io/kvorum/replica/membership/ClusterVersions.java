@@ -1,7 +1,5 @@
 package io.kvorum.replica.membership;
 
-import io.kvorum.proto.command.LogCommand;
-import io.kvorum.proto.storage.ClusterVersion;
 import io.kvorum.raft.RoleKind;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.node.RaftStatus;
@@ -14,6 +12,8 @@ import io.kvorum.replica.peer.PeerPoll;
 import io.kvorum.replica.peer.PeerQuestion;
 import io.kvorum.replica.proposal.ProposalFailure;
 import io.kvorum.replica.proposal.Proposals;
+import io.kvorum.replica.proto.command.LogCommand;
+import io.kvorum.replica.proto.storage.ClusterVersion;
 import io.kvorum.replica.state.ClusterState;
 import java.time.Duration;
 import java.util.Collection;
@@ -120,7 +120,7 @@ public final class ClusterVersions {
         Requester.MEMBER,
         LogCommand.newBuilder()
             .setClusterVersion(
-                io.kvorum.proto.command.ClusterVersion.newBuilder()
+                io.kvorum.replica.proto.command.ClusterVersion.newBuilder()
                     .setVersion(next.getClusterVersion())
                     .setFeatureLevel(next.getFeatureLevel())),
         Runnable::run,

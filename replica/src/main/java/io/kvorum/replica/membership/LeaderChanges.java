@@ -2,7 +2,6 @@ package io.kvorum.replica.membership;
 
 import com.google.protobuf.ByteString;
 import io.kvorum.invariant.InvariantViolation;
-import io.kvorum.proto.command.MemberChange;
 import io.kvorum.raft.ProposalRefusal;
 import io.kvorum.raft.RoleKind;
 import io.kvorum.raft.membership.ConfigChange;
@@ -17,6 +16,7 @@ import io.kvorum.replica.peer.CallFailure.Refusal;
 import io.kvorum.replica.peer.PeerAnswer;
 import io.kvorum.replica.peer.PeerAnswer.Change.Obstacle;
 import io.kvorum.replica.peer.PeerHandler;
+import io.kvorum.replica.proto.command.MemberChange;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

@@ -1,11 +1,5 @@
 package io.kvorum.replica.membership;
 
-import io.kvorum.proto.command.ClusterVersion;
-import io.kvorum.proto.command.MemberAddresses;
-import io.kvorum.proto.command.MemberAttributes;
-import io.kvorum.proto.command.MemberChange;
-import io.kvorum.proto.storage.Member;
-import io.kvorum.proto.storage.Membership;
 import io.kvorum.replica.command.ApiVersion;
 import io.kvorum.replica.command.ApplyResult;
 import io.kvorum.replica.command.Execution;
@@ -13,6 +7,12 @@ import io.kvorum.replica.command.FeatureLevel;
 import io.kvorum.replica.command.MembershipRefusal;
 import io.kvorum.replica.command.ProgramOutdated;
 import io.kvorum.replica.command.Rejection;
+import io.kvorum.replica.proto.command.ClusterVersion;
+import io.kvorum.replica.proto.command.MemberAddresses;
+import io.kvorum.replica.proto.command.MemberAttributes;
+import io.kvorum.replica.proto.command.MemberChange;
+import io.kvorum.replica.proto.storage.Member;
+import io.kvorum.replica.proto.storage.Membership;
 import io.kvorum.replica.state.ClusterState;
 import io.kvorum.replica.state.StoredFact;
 import java.util.ArrayList;
@@ -25,7 +25,7 @@ import java.util.Optional;
 /// Owned by the thread `apply`.
 public final class MembershipCommands {
   private Membership membership;
-  private Optional<io.kvorum.proto.storage.ClusterVersion> version;
+  private Optional<io.kvorum.replica.proto.storage.ClusterVersion> version;
 
   public MembershipCommands(ClusterState initial) {
     this.membership = initial.membership();
@@ -36,7 +36,7 @@ public final class MembershipCommands {
     return membership;
   }
 
-  public Optional<io.kvorum.proto.storage.ClusterVersion> version() {
+  public Optional<io.kvorum.replica.proto.storage.ClusterVersion> version() {
     return version;
   }
 
@@ -104,7 +104,7 @@ public final class MembershipCommands {
     FeatureLevel.check(request.getFeatureLevel());
     ClusterVersion reached = version.map(before -> higher(before, request)).orElse(request);
     var stored =
-        io.kvorum.proto.storage.ClusterVersion.newBuilder()
+        io.kvorum.replica.proto.storage.ClusterVersion.newBuilder()
             .setVersion(ClusterState.FORMAT)
             .setClusterVersion(reached.getVersion())
             .setFeatureLevel(reached.getFeatureLevel())
@@ -115,7 +115,7 @@ public final class MembershipCommands {
   }
 
   private static ClusterVersion higher(
-      io.kvorum.proto.storage.ClusterVersion before, ClusterVersion request) {
+      io.kvorum.replica.proto.storage.ClusterVersion before, ClusterVersion request) {
     Optional<ApiVersion> asked = ApiVersion.of(request.getVersion());
     Optional<ApiVersion> known = ApiVersion.of(before.getClusterVersion());
     boolean isHigher =

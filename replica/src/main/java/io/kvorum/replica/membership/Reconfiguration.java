@@ -1,11 +1,11 @@
 package io.kvorum.replica.membership;
 
-import io.kvorum.proto.command.MemberChange;
-import io.kvorum.proto.storage.Member;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.node.RaftStatus;
 import io.kvorum.replica.command.MembershipRefusal;
 import io.kvorum.replica.peer.Connections;
+import io.kvorum.replica.proto.command.MemberChange;
+import io.kvorum.replica.proto.storage.Member;
 import io.kvorum.replica.state.ClusterState;
 import java.time.Duration;
 import java.util.List;

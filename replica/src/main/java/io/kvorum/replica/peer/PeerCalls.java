@@ -2,12 +2,12 @@ package io.kvorum.replica.peer;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
-import io.kvorum.proto.peer.Answer;
-import io.kvorum.proto.peer.Note;
-import io.kvorum.proto.peer.Question;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.replica.peer.CallFailure.Refusal;
 import io.kvorum.replica.proposal.LoopTasks;
+import io.kvorum.replica.proto.peer.Answer;
+import io.kvorum.replica.proto.peer.Note;
+import io.kvorum.replica.proto.peer.Question;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;

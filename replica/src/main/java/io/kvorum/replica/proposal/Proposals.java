@@ -1,7 +1,6 @@
 package io.kvorum.replica.proposal;
 
 import com.google.protobuf.ByteString;
-import io.kvorum.proto.command.LogCommand;
 import io.kvorum.raft.EntryKind;
 import io.kvorum.raft.ProposalRefusal;
 import io.kvorum.raft.membership.MemberId;
@@ -13,6 +12,7 @@ import io.kvorum.replica.command.CommandTraits.Priority;
 import io.kvorum.replica.command.MembershipRefusal;
 import io.kvorum.replica.command.ProposalId;
 import io.kvorum.replica.command.Requester;
+import io.kvorum.replica.proto.command.LogCommand;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;

@@ -90,10 +90,10 @@ public final class Alarms {
   }
 
   public ByteString encode() {
-    var record = io.kvorum.proto.storage.Alarms.newBuilder().setVersion(FORMAT);
+    var record = io.kvorum.replica.proto.storage.Alarms.newBuilder().setVersion(FORMAT);
     for (Alarm alarm : raised) {
       record.addAlarms(
-          io.kvorum.proto.storage.Alarm.newBuilder()
+          io.kvorum.replica.proto.storage.Alarm.newBuilder()
               .setMemberId(alarm.member().value())
               .setType(alarm.type()));
     }
@@ -101,7 +101,7 @@ public final class Alarms {
   }
 
   static Alarms decode(ByteString bytes) {
-    var record = StoredFact.ALARMS.parse(bytes, io.kvorum.proto.storage.Alarms.parser());
+    var record = StoredFact.ALARMS.parse(bytes, io.kvorum.replica.proto.storage.Alarms.parser());
     StoredFact.ALARMS.checkFormat(record.getVersion(), FORMAT);
     NavigableSet<Alarm> raised = new TreeSet<>();
     for (var alarm : record.getAlarmsList()) {

@@ -6,10 +6,6 @@ import static io.kvorum.replica.auth.AuthRecords.may;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.mvcc.ChangeSet;
-import io.kvorum.proto.command.Checkpoint;
-import io.kvorum.proto.command.ExpiredLease;
-import io.kvorum.proto.command.LeaseCheckpoints;
-import io.kvorum.proto.command.LogCommand;
 import io.kvorum.proto.etcd.AlarmRequest;
 import io.kvorum.proto.etcd.AlarmType;
 import io.kvorum.proto.etcd.CompactionRequest;
@@ -24,6 +20,10 @@ import io.kvorum.proto.etcd.TxnRequest;
 import io.kvorum.raft.Entry;
 import io.kvorum.replica.auth.AuthChanges;
 import io.kvorum.replica.command.Requester;
+import io.kvorum.replica.proto.command.Checkpoint;
+import io.kvorum.replica.proto.command.ExpiredLease;
+import io.kvorum.replica.proto.command.LeaseCheckpoints;
+import io.kvorum.replica.proto.command.LogCommand;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Random;
@@ -166,7 +166,7 @@ class DeterminismTest {
     if (random.nextBoolean()) {
       return LogCommand.newBuilder()
           .setLeaseExpiry(
-              io.kvorum.proto.command.LeaseExpiry.newBuilder()
+              io.kvorum.replica.proto.command.LeaseExpiry.newBuilder()
                   .setTerm(term)
                   .addLeases(
                       ExpiredLease.newBuilder().setId(lease(random)).setGeneration(generation)));

@@ -2,9 +2,6 @@ package io.kvorum.replica.auth;
 
 import com.google.protobuf.ByteString;
 import io.kvorum.proto.auth.Permission;
-import io.kvorum.proto.command.AuthChange;
-import io.kvorum.proto.command.LogCommand;
-import io.kvorum.proto.command.Login;
 import io.kvorum.proto.etcd.AuthDisableRequest;
 import io.kvorum.proto.etcd.AuthEnableRequest;
 import io.kvorum.proto.etcd.AuthRoleAddRequest;
@@ -16,6 +13,9 @@ import io.kvorum.proto.etcd.AuthUserChangePasswordRequest;
 import io.kvorum.proto.etcd.AuthUserDeleteRequest;
 import io.kvorum.proto.etcd.AuthUserGrantRoleRequest;
 import io.kvorum.proto.etcd.AuthUserRevokeRoleRequest;
+import io.kvorum.replica.proto.command.AuthChange;
+import io.kvorum.replica.proto.command.LogCommand;
+import io.kvorum.replica.proto.command.Login;
 import java.util.List;
 
 /// The commands that concern users and roles.

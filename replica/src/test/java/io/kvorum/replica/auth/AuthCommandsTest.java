@@ -8,8 +8,6 @@ import static io.kvorum.replica.auth.AuthRecords.may;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.proto.auth.Role;
-import io.kvorum.proto.command.LogCommand;
-import io.kvorum.proto.command.MemberAttributes;
 import io.kvorum.proto.etcd.AuthenticateResponse;
 import io.kvorum.proto.etcd.LeaseGrantRequest;
 import io.kvorum.proto.etcd.LeaseRevokeRequest;
@@ -18,6 +16,8 @@ import io.kvorum.replica.apply.Workbench;
 import io.kvorum.replica.command.AuthRefusal;
 import io.kvorum.replica.command.Rejection;
 import io.kvorum.replica.command.Requester;
+import io.kvorum.replica.proto.command.LogCommand;
+import io.kvorum.replica.proto.command.MemberAttributes;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;

@@ -7,7 +7,7 @@ import io.kvorum.mvcc.ApplyBatch;
 import io.kvorum.proto.auth.Permission;
 import io.kvorum.proto.auth.Role;
 import io.kvorum.proto.auth.User;
-import io.kvorum.proto.storage.AuthStatus;
+import io.kvorum.replica.proto.storage.AuthStatus;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.TreeMap;

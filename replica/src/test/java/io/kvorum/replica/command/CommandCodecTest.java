@@ -5,12 +5,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.kvorum.invariant.InvariantViolation;
-import io.kvorum.proto.command.LogCommand;
 import io.kvorum.proto.etcd.PutRequest;
 import io.kvorum.proto.etcd.RequestOp;
 import io.kvorum.proto.etcd.TxnRequest;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.replica.command.ProposalId.Proposer;
+import io.kvorum.replica.proto.command.LogCommand;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.lease.LeaseId;
 import io.kvorum.mvcc.KeyValue;
-import io.kvorum.proto.command.LogCommand;
 import io.kvorum.proto.etcd.CompactionRequest;
 import io.kvorum.proto.etcd.DeleteRangeRequest;
 import io.kvorum.proto.etcd.DeleteRangeResponse;
@@ -16,6 +15,7 @@ import io.kvorum.proto.etcd.PutResponse;
 import io.kvorum.replica.apply.Workbench;
 import io.kvorum.replica.command.Rejection;
 import io.kvorum.replica.command.Rejection.RevisionBounds;
+import io.kvorum.replica.proto.command.LogCommand;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;

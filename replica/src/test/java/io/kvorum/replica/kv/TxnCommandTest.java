@@ -4,7 +4,6 @@ import static io.kvorum.replica.apply.Workbench.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.lease.LeaseId;
-import io.kvorum.proto.command.LogCommand;
 import io.kvorum.proto.etcd.CompactionRequest;
 import io.kvorum.proto.etcd.Compare;
 import io.kvorum.proto.etcd.Compare.CompareResult;
@@ -21,6 +20,7 @@ import io.kvorum.proto.etcd.TxnResponse;
 import io.kvorum.replica.apply.Workbench;
 import io.kvorum.replica.command.Rejection;
 import io.kvorum.replica.command.Rejection.RevisionBounds;
+import io.kvorum.replica.proto.command.LogCommand;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;

@@ -7,13 +7,13 @@ import io.kvorum.lease.Lease;
 import io.kvorum.lease.LeaseGeneration;
 import io.kvorum.lease.LeaseId;
 import io.kvorum.lease.Leases;
-import io.kvorum.proto.command.LogCommand;
 import io.kvorum.proto.etcd.LeaseRevokeRequest;
 import io.kvorum.proto.etcd.PutRequest;
 import io.kvorum.raft.Entry;
 import io.kvorum.raft.EntryId;
 import io.kvorum.raft.EntryKind;
 import io.kvorum.replica.command.CommandCodec;
+import io.kvorum.replica.proto.command.LogCommand;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

@@ -4,15 +4,15 @@ import static io.kvorum.replica.apply.Workbench.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.lease.LeaseId;
-import io.kvorum.proto.command.Checkpoint;
-import io.kvorum.proto.command.ExpiredLease;
-import io.kvorum.proto.command.LeaseCheckpoints;
-import io.kvorum.proto.command.LogCommand;
 import io.kvorum.proto.etcd.LeaseGrantRequest;
 import io.kvorum.proto.etcd.LeaseGrantResponse;
 import io.kvorum.proto.etcd.LeaseRevokeRequest;
 import io.kvorum.replica.apply.Workbench;
 import io.kvorum.replica.command.Rejection;
+import io.kvorum.replica.proto.command.Checkpoint;
+import io.kvorum.replica.proto.command.ExpiredLease;
+import io.kvorum.replica.proto.command.LeaseCheckpoints;
+import io.kvorum.replica.proto.command.LogCommand;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -192,7 +192,7 @@ class LeaseCommandsTest {
   }
 
   private static LogCommand.Builder expiry(long term, long[][] leases) {
-    var expiry = io.kvorum.proto.command.LeaseExpiry.newBuilder().setTerm(term);
+    var expiry = io.kvorum.replica.proto.command.LeaseExpiry.newBuilder().setTerm(term);
     for (long[] lease : leases) {
       expiry.addLeases(ExpiredLease.newBuilder().setId(lease[0]).setGeneration(lease[1]));
     }

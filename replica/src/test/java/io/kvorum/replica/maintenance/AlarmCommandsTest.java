@@ -3,7 +3,6 @@ package io.kvorum.replica.maintenance;
 import static io.kvorum.replica.apply.Workbench.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.proto.command.LogCommand;
 import io.kvorum.proto.etcd.AlarmMember;
 import io.kvorum.proto.etcd.AlarmRequest;
 import io.kvorum.proto.etcd.AlarmRequest.AlarmAction;
@@ -19,6 +18,7 @@ import io.kvorum.proto.etcd.TxnRequest;
 import io.kvorum.replica.apply.Workbench;
 import io.kvorum.replica.command.ApplyResult;
 import io.kvorum.replica.command.Rejection;
+import io.kvorum.replica.proto.command.LogCommand;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;

@@ -2,9 +2,9 @@ package io.kvorum.replica.maintenance;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.proto.command.LogCommand;
 import io.kvorum.proto.etcd.CompactionRequest;
 import io.kvorum.replica.apply.Workbench;
+import io.kvorum.replica.proto.command.LogCommand;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;

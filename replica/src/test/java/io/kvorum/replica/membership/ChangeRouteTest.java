@@ -3,8 +3,6 @@ package io.kvorum.replica.membership;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import io.kvorum.proto.command.LogCommand;
-import io.kvorum.proto.command.MemberChange;
 import io.kvorum.raft.EntryKind;
 import io.kvorum.raft.ProposalRefusal;
 import io.kvorum.raft.membership.ConfigChange;
@@ -28,6 +26,8 @@ import io.kvorum.replica.proposal.ApplyBacklog;
 import io.kvorum.replica.proposal.ProposalFailure;
 import io.kvorum.replica.proposal.ProposalLimits;
 import io.kvorum.replica.proposal.Proposals;
+import io.kvorum.replica.proto.command.LogCommand;
+import io.kvorum.replica.proto.command.MemberChange;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

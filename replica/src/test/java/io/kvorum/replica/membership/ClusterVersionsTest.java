@@ -2,8 +2,8 @@ package io.kvorum.replica.membership;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.proto.storage.ClusterVersion;
 import io.kvorum.replica.peer.PeerAnswer;
+import io.kvorum.replica.proto.storage.ClusterVersion;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;

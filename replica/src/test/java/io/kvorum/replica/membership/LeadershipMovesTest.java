@@ -4,13 +4,13 @@ import static io.kvorum.raft.peer.PeerListener.Direction.INCOMING;
 import static io.kvorum.raft.peer.PeerListener.Direction.OUTGOING;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.proto.storage.Member;
-import io.kvorum.proto.storage.Membership;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.replica.ManualClock;
 import io.kvorum.replica.Statuses;
 import io.kvorum.replica.peer.Connections;
 import io.kvorum.replica.peer.TakenChanges;
+import io.kvorum.replica.proto.storage.Member;
+import io.kvorum.replica.proto.storage.Membership;
 import io.kvorum.replica.state.Alarms;
 import io.kvorum.replica.state.ClusterState;
 import java.time.Duration;

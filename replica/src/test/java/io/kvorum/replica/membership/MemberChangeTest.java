@@ -2,9 +2,6 @@ package io.kvorum.replica.membership;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.proto.command.LogCommand;
-import io.kvorum.proto.command.MemberAddresses;
-import io.kvorum.proto.command.MemberChange;
 import io.kvorum.raft.membership.Configuration;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.replica.apply.ToldApplied.Told;
@@ -12,6 +9,9 @@ import io.kvorum.replica.apply.Workbench;
 import io.kvorum.replica.command.ApplyResult;
 import io.kvorum.replica.command.MembershipRefusal;
 import io.kvorum.replica.command.Rejection;
+import io.kvorum.replica.proto.command.LogCommand;
+import io.kvorum.replica.proto.command.MemberAddresses;
+import io.kvorum.replica.proto.command.MemberChange;
 import io.kvorum.replica.state.ClusterState;
 import java.nio.file.Path;
 import java.util.List;

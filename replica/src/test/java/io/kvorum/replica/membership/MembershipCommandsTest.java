@@ -4,14 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
-import io.kvorum.proto.command.ClusterVersion;
-import io.kvorum.proto.command.LogCommand;
-import io.kvorum.proto.command.MemberAttributes;
-import io.kvorum.proto.storage.Member;
-import io.kvorum.proto.storage.Membership;
 import io.kvorum.replica.apply.Workbench;
 import io.kvorum.replica.command.FeatureLevel;
 import io.kvorum.replica.command.ProgramOutdated;
+import io.kvorum.replica.proto.command.ClusterVersion;
+import io.kvorum.replica.proto.command.LogCommand;
+import io.kvorum.replica.proto.command.MemberAttributes;
+import io.kvorum.replica.proto.storage.Member;
+import io.kvorum.replica.proto.storage.Membership;
 import io.kvorum.replica.state.ClusterState;
 import io.kvorum.replica.state.StoredFact;
 import java.nio.file.Path;
@@ -110,7 +110,7 @@ class MembershipCommandsTest {
                 .build()
                 .toByteString(),
             StoredFact.CLUSTER_VERSION.key(),
-            io.kvorum.proto.storage.ClusterVersion.newBuilder()
+            io.kvorum.replica.proto.storage.ClusterVersion.newBuilder()
                 .setVersion(1)
                 .setClusterVersion("3.7.0")
                 .setFeatureLevel(FeatureLevel.newest() + 1)

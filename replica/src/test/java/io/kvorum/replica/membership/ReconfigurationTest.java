@@ -4,15 +4,15 @@ import static io.kvorum.raft.peer.PeerListener.Direction.INCOMING;
 import static io.kvorum.raft.peer.PeerListener.Direction.OUTGOING;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.proto.command.MemberChange;
-import io.kvorum.proto.storage.Member;
-import io.kvorum.proto.storage.Membership;
 import io.kvorum.raft.RoleKind;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.node.RaftStatus;
 import io.kvorum.replica.ManualClock;
 import io.kvorum.replica.command.MembershipRefusal;
 import io.kvorum.replica.peer.Connections;
+import io.kvorum.replica.proto.command.MemberChange;
+import io.kvorum.replica.proto.storage.Member;
+import io.kvorum.replica.proto.storage.Membership;
 import io.kvorum.replica.state.Alarms;
 import io.kvorum.replica.state.ClusterState;
 import java.time.Duration;

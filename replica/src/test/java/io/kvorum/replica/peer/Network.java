@@ -2,8 +2,8 @@ package io.kvorum.replica.peer;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
-import io.kvorum.proto.peer.Note;
 import io.kvorum.raft.membership.MemberId;
+import io.kvorum.replica.proto.peer.Note;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashSet;

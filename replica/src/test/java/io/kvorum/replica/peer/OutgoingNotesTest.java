@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.lease.KeepAliveResult;
 import io.kvorum.lease.LeaseId;
-import io.kvorum.proto.peer.Answer;
-import io.kvorum.proto.peer.Question;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.peer.WireCodec;
+import io.kvorum.replica.proto.peer.Answer;
+import io.kvorum.replica.proto.peer.Question;
 import java.util.List;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;

@@ -2,13 +2,13 @@ package io.kvorum.replica.peer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.proto.storage.Member;
-import io.kvorum.proto.storage.Membership;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.replica.CallAnswers;
 import io.kvorum.replica.ManualClock;
 import io.kvorum.replica.Statuses;
 import io.kvorum.replica.membership.LeaderChanges;
+import io.kvorum.replica.proto.storage.Member;
+import io.kvorum.replica.proto.storage.Membership;
 import io.kvorum.replica.state.Alarms;
 import io.kvorum.replica.state.ClusterState;
 import java.time.Duration;

@@ -2,7 +2,6 @@ package io.kvorum.server.grpc.call;
 
 import com.google.protobuf.ByteString;
 import io.kvorum.mvcc.KeyRange;
-import io.kvorum.proto.command.LogCommand;
 import io.kvorum.proto.etcd.Compare;
 import io.kvorum.proto.etcd.DeleteRangeRequest;
 import io.kvorum.proto.etcd.RequestOp;
@@ -12,6 +11,7 @@ import io.kvorum.replica.command.CommandTraits;
 import io.kvorum.replica.command.Requester;
 import io.kvorum.replica.proposal.ProposalFailure;
 import io.kvorum.replica.proposal.Proposals;
+import io.kvorum.replica.proto.command.LogCommand;
 import io.kvorum.server.admission.CallAccount;
 import io.kvorum.server.admission.FairLimiter;
 import java.time.Duration;

@@ -1,7 +1,6 @@
 package io.kvorum.server.grpc.call;
 
 import io.grpc.Context;
-import io.kvorum.proto.command.LogCommand;
 import io.kvorum.replica.auth.AuthState;
 import io.kvorum.replica.auth.RequiredAccess;
 import io.kvorum.replica.command.ApplyResult;
@@ -10,6 +9,7 @@ import io.kvorum.replica.command.Rejection;
 import io.kvorum.replica.command.Requester;
 import io.kvorum.replica.proposal.ProposalFailure;
 import io.kvorum.replica.proposal.Proposals;
+import io.kvorum.replica.proto.command.LogCommand;
 import io.kvorum.replica.read.LinearizableReads;
 import io.kvorum.replica.read.ReadFailure;
 import io.kvorum.server.admission.CallAccount;

@@ -2,7 +2,6 @@ package io.kvorum.server.grpc.call;
 
 import com.google.protobuf.MessageLite;
 import io.grpc.Context;
-import io.kvorum.proto.command.LogCommand;
 import io.kvorum.proto.etcd.AlarmRequest;
 import io.kvorum.proto.etcd.AlarmRequest.AlarmAction;
 import io.kvorum.proto.etcd.AlarmType;
@@ -15,6 +14,7 @@ import io.kvorum.replica.command.Requester;
 import io.kvorum.replica.maintenance.StorageQuota;
 import io.kvorum.replica.proposal.ProposalFailure;
 import io.kvorum.replica.proposal.Proposals;
+import io.kvorum.replica.proto.command.LogCommand;
 import io.kvorum.server.transport.EventLoops;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;

@@ -1,12 +1,12 @@
 package io.kvorum.server.grpc.call;
 
 import com.google.protobuf.MessageLite;
-import io.kvorum.proto.command.LogCommand;
 import io.kvorum.replica.command.ApplyResult;
 import io.kvorum.replica.command.Rejection;
 import io.kvorum.replica.command.Requester;
 import io.kvorum.replica.proposal.ProposalFailure;
 import io.kvorum.replica.proposal.Proposals;
+import io.kvorum.replica.proto.command.LogCommand;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;

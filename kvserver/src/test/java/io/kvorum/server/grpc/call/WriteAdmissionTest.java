@@ -3,7 +3,6 @@ package io.kvorum.server.grpc.call;
 import static com.google.protobuf.ByteString.copyFromUtf8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.proto.command.LogCommand;
 import io.kvorum.proto.etcd.Compare;
 import io.kvorum.proto.etcd.LeaseRevokeRequest;
 import io.kvorum.proto.etcd.PutRequest;
@@ -13,6 +12,7 @@ import io.kvorum.replica.command.ApplyResult;
 import io.kvorum.replica.command.Requester;
 import io.kvorum.replica.proposal.ProposalFailure;
 import io.kvorum.replica.proposal.Proposals;
+import io.kvorum.replica.proto.command.LogCommand;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
