@@ -1,7 +1,7 @@
 package io.kvorum.client.tls;
 
 import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
+import java.math.BigInteger;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -20,7 +20,6 @@ import java.security.spec.InvalidKeySpecException;
 import java.security.spec.PKCS8EncodedKeySpec;
 import java.security.spec.X509EncodedKeySpec;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
 import java.util.regex.Matcher;
@@ -35,24 +34,14 @@ public final class Pem {
 
   private static final String ENCRYPTED = "ENCRYPTED PRIVATE KEY";
 
-  private static final int SEQUENCE = 0x30;
-  private static final int INTEGER = 0x02;
-  private static final int BIT_STRING = 0x03;
-  private static final int OCTET_STRING = 0x04;
-
-  /// A bit string begins with the number of bits in its last byte that do not count.
-  private static final byte[] NO_UNUSED_BITS = {0};
-
   /// The tag of the curve in an `EC PRIVATE KEY`.
   private static final int CURVE = 0xa0;
 
   /// The algorithm identifier of RSA keys.
-  private static final byte[] RSA = {
-    0x30, 0x0d, 0x06, 0x09, 0x2a, (byte) 0x86, 0x48, (byte) 0x86, (byte) 0xf7, 0x0d, 1, 1, 1, 5, 0
-  };
+  private static final byte[] RSA = Der.sequence(Der.oid("1.2.840.113549.1.1.1"), Der.nullValue());
 
   /// The object identifier of keys on elliptic curves.
-  private static final byte[] EC = {0x06, 7, 0x2a, (byte) 0x86, 0x48, (byte) 0xce, 0x3d, 2, 1};
+  private static final byte[] EC = Der.oid("1.2.840.10045.2.1");
 
   private Pem() {}
 
@@ -101,7 +90,7 @@ public final class Pem {
           return privateKeyOf(wrapped(RSA, content));
         }
         case "EC PRIVATE KEY" -> {
-          return privateKeyOf(wrapped(value(SEQUENCE, EC, curve(content)), content));
+          return privateKeyOf(wrapped(Der.sequence(EC, curve(content)), content));
         }
         case ENCRYPTED ->
             throw new InvalidKeyException("the private key is encrypted, which is not supported");
@@ -145,8 +134,7 @@ public final class Pem {
           return publicKeyOf(block.content());
         }
         case "RSA PUBLIC KEY" -> {
-          return publicKeyOf(
-              value(SEQUENCE, RSA, value(BIT_STRING, NO_UNUSED_BITS, block.content())));
+          return publicKeyOf(Der.sequence(RSA, Der.bits(block.content())));
         }
         case "CERTIFICATE" -> {
           return certificates(file).get(0).getPublicKey();
@@ -192,25 +180,7 @@ public final class Pem {
   /// Puts a key that only its own algorithm understands into the form that names the algorithm
   /// (PKCS #8), which is the only one that the JDK reads.
   private static byte[] wrapped(byte[] algorithm, byte[] key) {
-    return value(SEQUENCE, value(INTEGER, new byte[] {0}), algorithm, value(OCTET_STRING, key));
-  }
-
-  /// Returns the encoded value with this tag that consists of `parts`.
-  private static byte[] value(int tag, byte[]... parts) {
-    int length = Arrays.stream(parts).mapToInt(part -> part.length).sum();
-    ByteArrayOutputStream out = new ByteArrayOutputStream();
-    out.write(tag);
-    if (length > 0xff) {
-      out.write(0x82);
-      out.write(length >> 8);
-    } else if (length > 0x7f) {
-      out.write(0x81);
-    }
-    out.write(length);
-    for (byte[] part : parts) {
-      out.writeBytes(part);
-    }
-    return out.toByteArray();
+    return Der.sequence(Der.integer(BigInteger.ZERO), algorithm, Der.octets(key));
   }
 
   /// Returns the curve that an `EC PRIVATE KEY` names.

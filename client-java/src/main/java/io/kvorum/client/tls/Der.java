@@ -1,4 +1,4 @@
-package io.kvorum.server.tls;
+package io.kvorum.client.tls;
 
 import java.io.ByteArrayOutputStream;
 import java.math.BigInteger;
@@ -9,12 +9,13 @@ import java.time.ZonedDateTime;
 import java.time.format.DateTimeFormatter;
 import java.util.Locale;
 
-/// Encodes values in DER, the binary form of certificates (ITU-T X.690): a tag, the length of the
-/// content, and the content.
-final class Der {
+/// A minimal DER encoder (ITU-T X.690) for keys and self-signed certificates. The JDK has no public
+/// one.
+public final class Der {
   private static final int INTEGER = 0x02;
   private static final int BIT_STRING = 0x03;
   private static final int OCTET_STRING = 0x04;
+  private static final int NULL = 0x05;
   private static final int OBJECT_IDENTIFIER = 0x06;
   private static final int UTC_TIME = 0x17;
   private static final int GENERALIZED_TIME = 0x18;
@@ -27,35 +28,39 @@ final class Der {
 
   private Der() {}
 
-  static byte[] sequence(byte[]... parts) {
+  public static byte[] sequence(byte[]... parts) {
     return value(SEQUENCE, parts);
   }
 
   /// A value that is marked with a number, because its type alone would not identify it.
-  static byte[] tagged(int number, byte[] value) {
+  public static byte[] tagged(int number, byte[] value) {
     return value(CONTEXT | CONSTRUCTED | number, value);
   }
 
   /// Content whose type follows from a number.
-  static byte[] implicit(int number, byte[] content) {
+  public static byte[] implicit(int number, byte[] content) {
     return value(CONTEXT | number, content);
   }
 
-  static byte[] integer(BigInteger value) {
+  public static byte[] integer(BigInteger value) {
     return value(INTEGER, value.toByteArray());
   }
 
-  static byte[] octets(byte[] content) {
+  static byte[] nullValue() {
+    return value(NULL);
+  }
+
+  public static byte[] octets(byte[] content) {
     return value(OCTET_STRING, content);
   }
 
-  static byte[] bits(byte[] content) {
+  public static byte[] bits(byte[] content) {
     byte[] unusedBits = {0};
     return value(BIT_STRING, unusedBits, content);
   }
 
-  /// @param dotted the identifier as numbers, such as `2.5.29.17`
-  static byte[] oid(String dotted) {
+  /// Encodes an object identifier given in dotted notation, such as `2.5.29.17`.
+  public static byte[] oid(String dotted) {
     String[] numbers = dotted.split("\\.", -1);
     ByteArrayOutputStream content = new ByteArrayOutputStream();
     content.write(40 * Integer.parseInt(numbers[0]) + Integer.parseInt(numbers[1]));
@@ -71,7 +76,7 @@ final class Der {
     return value(OBJECT_IDENTIFIER, content.toByteArray());
   }
 
-  static byte[] time(Instant instant) {
+  public static byte[] time(Instant instant) {
     ZonedDateTime time = instant.atZone(ZoneOffset.UTC);
     boolean isLong = time.getYear() >= FIRST_GENERALIZED_YEAR;
     String text =
