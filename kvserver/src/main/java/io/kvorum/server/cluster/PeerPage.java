@@ -3,170 +3,175 @@ package io.kvorum.server.cluster;
 import io.kvorum.raft.peer.PeerAddress;
 import io.kvorum.server.config.MemberConfig.TlsConfig;
 import io.kvorum.server.tls.Tls;
-import java.io.FilterInputStream;
+import io.netty.bootstrap.Bootstrap;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelOption;
+import io.netty.channel.EventLoopGroup;
+import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.SimpleChannelInboundHandler;
+import io.netty.channel.nio.NioIoHandler;
+import io.netty.channel.socket.nio.NioDomainSocketChannel;
+import io.netty.channel.socket.nio.NioSocketChannel;
+import io.netty.handler.codec.http.DefaultFullHttpRequest;
+import io.netty.handler.codec.http.FullHttpResponse;
+import io.netty.handler.codec.http.HttpClientCodec;
+import io.netty.handler.codec.http.HttpHeaderNames;
+import io.netty.handler.codec.http.HttpHeaderValues;
+import io.netty.handler.codec.http.HttpHeaders;
+import io.netty.handler.codec.http.HttpMethod;
+import io.netty.handler.codec.http.HttpObjectAggregator;
+import io.netty.handler.codec.http.HttpRequest;
+import io.netty.handler.codec.http.HttpVersion;
+import io.netty.handler.timeout.ReadTimeoutException;
+import io.netty.handler.timeout.ReadTimeoutHandler;
+import io.netty.util.concurrent.DefaultThreadFactory;
+import java.io.EOFException;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.OutputStream;
-import java.net.Socket;
-import java.nio.channels.Channels;
-import java.nio.channels.SocketChannel;
+import java.net.SocketAddress;
+import java.net.UnixDomainSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.util.Locale;
-import java.util.Map;
 import java.util.Optional;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// A page that a member serves on its peer port, such as `/members`. It is requested in HTTP/1
-/// without a library, since Java's HTTP client cannot connect to a Unix domain socket.
-///
-/// @param headers the headers, by their names in lower case
-record PeerPage(int status, Map<String, String> headers, String body) {
+/// The response of an HTTP endpoint on a member's peer port, such as `/members`. It is fetched with
+/// Netty because the JDK's client cannot connect to a Unix domain socket.
+record PeerPage(int status, HttpHeaders headers, String body) {
   private static final Logger log = LoggerFactory.getLogger(PeerPage.class);
 
-  /// The first TLS handshake of a process can take seconds on a busy machine. A member must not
-  /// miss the answer, because it may forbid the start. This allowance covers the work before the
-  /// ClientHello and after the peer's first byte, not the wait for a peer that stays silent.
-  private static final Duration FIRST_HANDSHAKE = Duration.ofSeconds(10);
+  /// Far larger than any member list.
+  private static final int MAX_BODY_BYTES = 4 << 20;
 
-  /// Extra time for a peer to sign its response to the ClientHello.
-  private static final Duration SERVER_HELLO = Duration.ofSeconds(1);
+  /// Extra time for local work, such as name resolution and the first TLS handshake of the process,
+  /// which can take seconds on a busy machine. A response must not be missed for that reason,
+  /// because it may show that this member must not start.
+  private static final Duration GRACE = Duration.ofSeconds(10);
 
-  private static final String END_OF_HEADERS = "\r\n\r\n";
+  /// Extra time for the peer to sign its ServerHello.
+  private static final Duration SERVER_HELLO_ALLOWANCE = Duration.ofSeconds(1);
 
-  PeerPage {
-    headers = Map.copyOf(headers);
-  }
-
-  /// Requests a page; empty if no member answers in time.
+  /// Sends a GET request to a peer URL. Returns empty if it fails or times out.
   ///
-  /// @param url a peer URL
-  /// @param patience limits the time to connect, and then the time until the answer
-  /// @param tls for encrypted URLs
-  static Optional<PeerPage> get(String url, String path, Duration patience, TlsConfig tls) {
+  /// @param timeout applies to connecting, and again to the peer's first byte
+  static Optional<PeerPage> get(String url, String path, Duration timeout, TlsConfig tls) {
     Optional<PeerAddress> address = PeerAddress.parse(url);
     if (address.isEmpty()) {
       return Optional.empty();
     }
-    boolean isEncrypted = address.get().traffic() == PeerAddress.Traffic.ENCRYPTED;
-    CompletableFuture<Void> connection = new CompletableFuture<>();
-    CompletableFuture<PeerPage> page = new CompletableFuture<>();
-    HandshakeProgress progress = new HandshakeProgress();
-    Thread asking =
-        Thread.ofVirtual()
-            .name("peer-page")
-            .start(
-                () -> {
-                  try (SocketChannel channel =
-                      SocketChannel.open(address.get().resolved().socket())) {
-                    connection.complete(null);
-                    page.complete(
-                        isEncrypted
-                            ? read(channel, path, address.get(), tls, progress)
-                            : read(channel, path));
-                  } catch (IOException | RuntimeException e) {
-                    connection.completeExceptionally(e);
-                    page.completeExceptionally(e);
-                  }
-                });
+    EventLoopGroup loop =
+        new MultiThreadIoEventLoopGroup(
+            1, new DefaultThreadFactory("peer-http", true), NioIoHandler.newFactory());
+    boolean isTls = address.get().traffic() == PeerAddress.Traffic.ENCRYPTED;
+    boolean isConnected = false;
     try {
-      connection.get(patience.toMillis(), TimeUnit.MILLISECONDS);
-      if (isEncrypted) {
-        await(progress.helloSent, page, FIRST_HANDSHAKE);
-        await(progress.peerResponded, page, patience.plus(SERVER_HELLO));
+      ResponseHandler handler = new ResponseHandler();
+      Channel channel = connect(loop, address.get().socket(), handler, timeout);
+      isConnected = true;
+      if (isTls) {
+        channel.pipeline().addFirst(Tls.peerClientHandler(tls, channel, address.get().host()));
       }
-      Duration rest = isEncrypted ? patience.plus(FIRST_HANDSHAKE) : patience;
-      return Optional.of(page.get(rest.toMillis(), TimeUnit.MILLISECONDS));
-    } catch (ExecutionException e) {
-      if (isEncrypted && connection.isDone() && !connection.isCompletedExceptionally()) {
+      send(channel, path, isTls ? timeout.plus(SERVER_HELLO_ALLOWANCE) : timeout);
+      return Optional.of(await(handler.response, timeout));
+    } catch (IOException | ExecutionException e) {
+      Throwable error = e instanceof ExecutionException ? e.getCause() : e;
+      if (isTls && isConnected && !(error instanceof ReadTimeoutException)) {
         log.atWarn()
             .addKeyValue("peer-url", url)
-            .addKeyValue("error", e.getCause())
-            .log("cannot ask a member over TLS");
+            .addKeyValue("error", error)
+            .log("TLS request to peer failed");
       }
       return Optional.empty(); // the member is not running yet, or the URL is not a member's
-    } catch (TimeoutException ex) {
+    } catch (TimeoutException e) {
       return Optional.empty();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       return Optional.empty();
     } finally {
-      asking.interrupt(); // closes its connection
+      var unused = loop.shutdownGracefully(0, 0, TimeUnit.SECONDS); // closes the connection
     }
   }
 
-  /// Waits until the request has reached `stage` or has ended.
-  private static void await(
-      CompletableFuture<Void> stage, CompletableFuture<PeerPage> page, Duration timeout)
+  private static Channel connect(
+      EventLoopGroup loop, SocketAddress address, ResponseHandler handler, Duration timeout)
       throws ExecutionException, InterruptedException, TimeoutException {
-    CompletableFuture.anyOf(stage, page).get(timeout.toMillis(), TimeUnit.MILLISECONDS);
+    ChannelFuture connection =
+        new Bootstrap()
+            .group(loop)
+            .channel(
+                address instanceof UnixDomainSocketAddress
+                    ? NioDomainSocketChannel.class
+                    : NioSocketChannel.class)
+            .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, Math.toIntExact(timeout.toMillis()))
+            .handler(handler)
+            .connect(address);
+    await(connection, timeout);
+    Channel channel = connection.channel();
+    channel.pipeline().addFirst(new HttpClientCodec(), new HttpObjectAggregator(MAX_BODY_BYTES));
+    return channel;
   }
 
-  /// Tells from the reads of a TLS handshake which side it is waiting for.
-  private static final class HandshakeProgress {
-    final CompletableFuture<Void> helloSent = new CompletableFuture<>();
-    final CompletableFuture<Void> peerResponded = new CompletableFuture<>();
+  private static <T> T await(Future<T> future, Duration timeout)
+      throws ExecutionException, InterruptedException, TimeoutException {
+    return future.get(timeout.plus(GRACE).toMillis(), TimeUnit.MILLISECONDS);
+  }
 
-    InputStream observe(InputStream input) {
-      return new FilterInputStream(input) {
-        @Override
-        public int read(byte[] buffer, int offset, int length) throws IOException {
-          helloSent.complete(null);
-          int count = super.read(buffer, offset, length);
-          peerResponded.complete(null);
-          return count;
-        }
-      };
+  private static void send(Channel channel, String path, Duration timeout) {
+    HttpRequest request = new DefaultFullHttpRequest(HttpVersion.HTTP_1_1, HttpMethod.GET, path);
+    request
+        .headers()
+        .set(HttpHeaderNames.HOST, "peer")
+        .set(HttpHeaderNames.CONNECTION, HttpHeaderValues.CLOSE);
+    channel
+        .eventLoop()
+        .execute(
+            () -> {
+              var unused = channel.writeAndFlush(request);
+              channel.pipeline().addFirst(new FirstByteTimeout(timeout));
+            });
+  }
+
+  /// Gives up on a silent peer without waiting for [#GRACE].
+  private static final class FirstByteTimeout extends ReadTimeoutHandler {
+    FirstByteTimeout(Duration timeout) {
+      super(timeout.toMillis(), TimeUnit.MILLISECONDS);
+    }
+
+    @Override
+    public void channelRead(ChannelHandlerContext context, Object message) {
+      context.pipeline().remove(this);
+      context.fireChannelRead(message);
     }
   }
 
-  private static PeerPage read(SocketChannel channel, String path) throws IOException {
-    return read(path, Channels.newInputStream(channel), Channels.newOutputStream(channel));
-  }
+  private static final class ResponseHandler extends SimpleChannelInboundHandler<FullHttpResponse> {
+    final CompletableFuture<PeerPage> response = new CompletableFuture<>();
 
-  private static PeerPage read(
-      SocketChannel channel,
-      String path,
-      PeerAddress address,
-      TlsConfig tls,
-      HandshakeProgress progress)
-      throws IOException {
-    InputStream input = progress.observe(Channels.newInputStream(channel));
-    Socket encrypted = Tls.encrypt(tls, channel, input, address.host());
-    return read(path, encrypted.getInputStream(), encrypted.getOutputStream());
-  }
-
-  private static PeerPage read(String path, InputStream answer, OutputStream request)
-      throws IOException {
-    request.write(
-        ("GET " + path + " HTTP/1.1\r\nHost: peer\r\nConnection: close" + END_OF_HEADERS)
-            .getBytes(StandardCharsets.US_ASCII));
-    request.flush();
-    return parse(new String(answer.readAllBytes(), StandardCharsets.UTF_8));
-  }
-
-  private static PeerPage parse(String answer) throws IOException {
-    int end = answer.indexOf(END_OF_HEADERS);
-    if (!answer.startsWith("HTTP/1.") || end < 0) {
-      throw new IOException("not an answer in HTTP/1");
-    }
-    String[] lines = answer.substring(0, end).split("\r\n", -1);
-    Map<String, String> headers = new TreeMap<>();
-    for (int i = 1; i < lines.length; i++) {
-      int colon = lines[i].indexOf(':');
-      if (colon > 0) {
-        headers.put(
-            lines[i].substring(0, colon).toLowerCase(Locale.ROOT),
-            lines[i].substring(colon + 1).strip());
+    @Override
+    protected void channelRead0(ChannelHandlerContext context, FullHttpResponse message) {
+      if (message.decoderResult().isFailure()) {
+        response.completeExceptionally(message.decoderResult().cause());
+      } else {
+        String body = message.content().toString(StandardCharsets.UTF_8);
+        response.complete(new PeerPage(message.status().code(), message.headers(), body));
       }
     }
-    int status = Integer.parseInt(lines[0].split(" ", 3)[1]);
-    return new PeerPage(status, headers, answer.substring(end + END_OF_HEADERS.length()));
+
+    @Override
+    public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+      response.completeExceptionally(cause);
+    }
+
+    @Override
+    public void channelInactive(ChannelHandlerContext context) {
+      response.completeExceptionally(new EOFException("connection closed before the response"));
+    }
   }
 }

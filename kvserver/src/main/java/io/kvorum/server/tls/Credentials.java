@@ -37,8 +37,6 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Stream;
-import javax.net.ssl.KeyManagerFactory;
-import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManager;
 import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509ExtendedTrustManager;
@@ -47,8 +45,6 @@ import org.jspecify.annotations.Nullable;
 /// What the files of one side contained when they were read: certificates, keys, authorities and
 /// revocation list. New files lead to new credentials, and these never change.
 final class Credentials {
-  private static final char[] NO_PASSWORD = {};
-
   /// The form in which the JDK and Netty hold keys in memory. The JDK's default, PKCS12, encrypts
   /// each of them with 10,000 rounds of hashing, which took half a second of a start.
   private static final String KEY_STORE = "JKS";
@@ -147,12 +143,6 @@ final class Credentials {
       }
     }
     throw new GeneralSecurityException("this JDK cannot check certificates");
-  }
-
-  private static KeyStore emptyStore() throws IOException, GeneralSecurityException {
-    KeyStore store = KeyStore.getInstance(KEY_STORE);
-    store.load(null, null);
-    return store;
   }
 
   private Set<BigInteger> revoked() throws GeneralSecurityException {
@@ -265,25 +255,6 @@ final class Credentials {
   /// For connections that this member opens.
   SslContext dialling() {
     return dialling;
-  }
-
-  /// For connections that this member opens with blocking sockets.
-  SSLContext diallingSockets() throws IOException {
-    try {
-      KeyManagerFactory keys =
-          KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
-      KeyStore store = emptyStore();
-      if (presentedWhenDialling.isPresent()) {
-        Identity own = presentedWhenDialling.get();
-        store.setKeyEntry("own", own.key(), NO_PASSWORD, own.chain());
-      }
-      keys.init(store, NO_PASSWORD);
-      SSLContext context = SSLContext.getInstance("TLS");
-      context.init(keys.getKeyManagers(), new TrustManager[] {serverTrust()}, null);
-      return context;
-    } catch (GeneralSecurityException e) {
-      throw new IOException("cannot use the certificates", e);
-    }
   }
 
   CertificateRule rule() {

@@ -13,13 +13,8 @@ import io.netty.handler.ssl.ReferenceCountedOpenSslEngine;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.util.AttributeKey;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.OutputStream;
 import java.net.InetSocketAddress;
-import java.net.Socket;
-import java.nio.channels.Channels;
 import java.nio.channels.ClosedChannelException;
-import java.nio.channels.SocketChannel;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.cert.Certificate;
@@ -39,7 +34,6 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import javax.net.ssl.SSLPeerUnverifiedException;
-import javax.net.ssl.SSLSocket;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -159,58 +153,14 @@ public final class Tls implements AutoCloseable {
         Presenter.SERVER);
   }
 
-  /// Encrypts a connection that a member has opened with a blocking channel, for a few questions to
-  /// another member. The other end must have a certificate for `host`. Closing the channel ends the
-  /// connection.
-  ///
-  /// @param input reads from the channel
-  public static Socket encrypt(
-      TlsConfig config, SocketChannel channel, InputStream input, String host) throws IOException {
-    SSLSocket socket =
-        (SSLSocket)
-            credentials(Side.PEER, config, Side.PEER.protocols())
-                .diallingSockets()
-                .getSocketFactory()
-                .createSocket(new ChannelSocket(channel, input), host, 0, true);
-    socket.startHandshake();
-    return socket;
-  }
-
-  /// A connected channel in the form that the JDK's TLS requires. Channels to socket files have no
-  /// socket of their own.
-  private static final class ChannelSocket extends Socket {
-    private final SocketChannel channel;
-    private final InputStream input;
-
-    ChannelSocket(SocketChannel channel, InputStream input) {
-      this.channel = channel;
-      this.input = input;
-    }
-
-    @Override
-    public InputStream getInputStream() {
-      return input;
-    }
-
-    @Override
-    public OutputStream getOutputStream() {
-      return Channels.newOutputStream(channel);
-    }
-
-    @Override
-    public boolean isConnected() {
-      return true;
-    }
-
-    @Override
-    public boolean isClosed() {
-      return !channel.isOpen();
-    }
-
-    @Override
-    public void close() throws IOException {
-      channel.close();
-    }
+  /// Returns the TLS handler for a one-off connection to a peer, which must present a certificate
+  /// for `host`. It uses the JDK's engine, which supports every key type without a fallback.
+  public static SslHandler peerClientHandler(TlsConfig config, Channel channel, String host)
+      throws IOException {
+    return credentials(Side.PEER, config, Side.PEER.protocols())
+        .onJdkEngine()
+        .dialling()
+        .newHandler(channel.alloc(), host, 0);
   }
 
   /// Returns the handler that makes the handshake of an accepted connection.
