@@ -9,6 +9,7 @@ import io.kvorum.server.config.InitialCluster;
 import io.kvorum.server.config.MemberConfig.TlsConfig;
 import io.kvorum.server.logging.StartupWait;
 import io.kvorum.server.tls.Tls;
+import io.kvorum.server.transport.PeerPage;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -1,4 +1,4 @@
-package io.kvorum.server.cluster;
+package io.kvorum.server.transport;
 
 import io.kvorum.raft.peer.PeerAddress;
 import io.kvorum.server.config.MemberConfig.TlsConfig;
@@ -19,7 +19,6 @@ import io.netty.handler.codec.http.FullHttpResponse;
 import io.netty.handler.codec.http.HttpClientCodec;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaderValues;
-import io.netty.handler.codec.http.HttpHeaders;
 import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpObjectAggregator;
 import io.netty.handler.codec.http.HttpRequest;
@@ -33,6 +32,9 @@ import java.net.SocketAddress;
 import java.net.UnixDomainSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.HashMap;
+import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -44,7 +46,9 @@ import org.slf4j.LoggerFactory;
 
 /// The response of an HTTP endpoint on a member's peer port, such as `/members`. It is fetched with
 /// Netty because the JDK's client cannot connect to a Unix domain socket.
-record PeerPage(int status, HttpHeaders headers, String body) {
+///
+/// @param headers keyed by lowercase name
+public record PeerPage(int status, Map<String, String> headers, String body) {
   private static final Logger log = LoggerFactory.getLogger(PeerPage.class);
 
   /// Far larger than any member list.
@@ -58,10 +62,14 @@ record PeerPage(int status, HttpHeaders headers, String body) {
   /// Extra time for the peer to sign its ServerHello.
   private static final Duration SERVER_HELLO_ALLOWANCE = Duration.ofSeconds(1);
 
+  public PeerPage {
+    headers = Map.copyOf(headers);
+  }
+
   /// Sends a GET request to a peer URL. Returns empty if it fails or times out.
   ///
   /// @param timeout applies to connecting, and again to the peer's first byte
-  static Optional<PeerPage> get(String url, String path, Duration timeout, TlsConfig tls) {
+  public static Optional<PeerPage> get(String url, String path, Duration timeout, TlsConfig tls) {
     Optional<PeerAddress> address = PeerAddress.parse(url);
     if (address.isEmpty()) {
       return Optional.empty();
@@ -159,8 +167,12 @@ record PeerPage(int status, HttpHeaders headers, String body) {
       if (message.decoderResult().isFailure()) {
         response.completeExceptionally(message.decoderResult().cause());
       } else {
+        Map<String, String> headers = new HashMap<>();
+        for (Map.Entry<String, String> header : message.headers()) {
+          headers.put(header.getKey().toLowerCase(Locale.ROOT), header.getValue());
+        }
         String body = message.content().toString(StandardCharsets.UTF_8);
-        response.complete(new PeerPage(message.status().code(), message.headers(), body));
+        response.complete(new PeerPage(message.status().code(), headers, body));
       }
     }
 

@@ -1,4 +1,4 @@
-package io.kvorum.server.cluster;
+package io.kvorum.server.transport;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -33,11 +33,19 @@ class PeerPageTest {
 
   @Test
   void chunkedResponse_get_returnsStatusHeadersAndBody() throws Exception {
-    PeerPage page =
-        getFromPeerThatSends(
-                "HTTP/1.1 200 OK\r\nX-Etcd-Cluster-Id: 2a\r\nTransfer-Encoding: chunked\r\n\r\n"
-                    + "2\r\n[]\r\n0\r\n\r\n")
-            .orElseThrow();
+    String response =
+        """
+        HTTP/1.1 200 OK\r
+        X-Etcd-Cluster-Id: 2a\r
+        Transfer-Encoding: chunked\r
+        \r
+        2\r
+        []\r
+        0\r
+        \r
+        """;
+
+    PeerPage page = getFromPeerThatSends(response).orElseThrow();
 
     assertThat(page.status()).isEqualTo(200);
     assertThat(page.headers().get("x-etcd-cluster-id")).isEqualTo("2a");
