@@ -1,7 +1,6 @@
 package io.kvorum.e2e;
 
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 
 /// Compiles the C libraries of this module, which `LD_PRELOAD` loads into servers under test.
@@ -17,22 +16,15 @@ public final class CLibrary {
   public static Path compile(Path compiler, String name, Path directory) throws IOException {
     Path source = SOURCES.resolve(name + ".c");
     Path library = directory.resolve(name + ".so");
-    Process build =
-        new ProcessBuilder(
-                compiler.toString(),
-                "-shared",
-                "-fPIC",
-                "-O2",
-                "-o",
-                library.toString(),
-                source.toString(),
-                "-ldl")
-            .redirectErrorStream(true)
-            .start();
-    String output = new String(build.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-    if (build.onExit().join().exitValue() != 0) {
-      throw new IOException("cannot compile " + source + ":\n" + output);
-    }
+    Processes.run(
+        compiler.toString(),
+        "-shared",
+        "-fPIC",
+        "-O2",
+        "-o",
+        library.toString(),
+        source.toString(),
+        "-ldl");
     return library;
   }
 }

@@ -7,11 +7,21 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
 
-/// Deletes the directories of servers.
+/// Recursive operations on directories.
 public final class Directories {
   private Directories() {}
 
-  /// Deletes `directory` with everything in it. Does nothing if it does not exist.
+  /// Replaces `target` with a copy of `source`.
+  public static void copy(Path source, Path target) throws IOException {
+    delete(target);
+    try (Stream<Path> files = Files.walk(source)) {
+      for (Path file : files.toList()) {
+        Files.copy(file, target.resolve(source.relativize(file)));
+      }
+    }
+  }
+
+  /// Deletes `directory` and its contents, if it exists.
   public static void delete(Path directory) throws IOException {
     if (!Files.exists(directory)) {
       return;

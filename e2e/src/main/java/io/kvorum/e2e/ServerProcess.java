@@ -1,5 +1,8 @@
 package io.kvorum.e2e;
 
+import io.grpc.Grpc;
+import io.grpc.InsecureChannelCredentials;
+import io.grpc.ManagedChannel;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -11,119 +14,111 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
-/// A running server process, Kvorum or etcd, that serves clients on `127.0.0.1:clientPort()`.
+/// A Kvorum or etcd server process that serves clients on `127.0.0.1:clientPort()`.
 ///
-/// Its output goes to the file `server.log` next to its data directory. Closing this object kills
-/// the process. If the process had already ended without being asked to, its output is printed.
+/// Its stdout and stderr are appended to [#logFile()]. Closing it kills the process and its
+/// descendants, and prints the log if the process had exited unexpectedly.
 public final class ServerProcess implements AutoCloseable {
-  private static final Duration START_LIMIT = Duration.ofSeconds(60);
-  private static final String LOCAL = "://127.0.0.1:";
+  private static final Duration START_TIMEOUT = Duration.ofSeconds(60);
+  private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(2);
+  private static final Duration REQUEST_TIMEOUT = Duration.ofMinutes(2);
+  private static final String LOOPBACK = "://127.0.0.1:";
   private static final String METRICS_FLAG = "--listen-metrics-urls=";
   private static final HttpClient HTTP =
-      HttpClient.newBuilder().connectTimeout(Duration.ofSeconds(2)).build();
+      HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
 
   private final ProcessBuilder builder;
   private final Process process;
   private final int clientPort;
-  private final Path output;
-  private volatile boolean endExpected;
+  private final Path logFile;
+  private volatile boolean exitExpected;
 
-  private ServerProcess(ProcessBuilder builder, int clientPort, Path output) throws IOException {
+  private ServerProcess(ProcessBuilder builder, int clientPort, Path logFile) throws IOException {
     this.builder = builder;
-    this.process = builder.start();
+    this.process = Processes.start(builder);
     this.clientPort = clientPort;
-    this.output = output;
+    this.logFile = logFile;
   }
 
-  /// Starts the packaged Kvorum with the data directory `directory/default.etcd`, and returns when
-  /// it is healthy.
-  ///
-  /// @param flags further flags of the server
+  /// Starts the packaged Kvorum as a single-member cluster with its data in
+  /// `directory/default.etcd`, and waits until it is healthy.
   public static ServerProcess kvorum(Path directory, String... flags) throws IOException {
     return kvorum(directory, Map.of(), flags);
   }
 
-  /// Like [#kvorum(Path, String...)], with further environment variables.
+  /// Like [#kvorum(Path, String...)], with additional environment variables.
   public static ServerProcess kvorum(
       Path directory, Map<String, String> environment, String... flags) throws IOException {
-    return start(ServerKind.KVORUM.command(), directory, environment, plain(), flags);
+    return start(ServerKind.KVORUM.command(), directory, environment, plaintextUrl(), flags);
   }
 
-  /// Like [#kvorum(Path, String...)], for any program that accepts etcd's flags.
-  ///
-  /// @param program its command line without flags
-  public static ServerProcess start(List<String> program, Path directory, String... flags)
+  /// Like [#kvorum(Path, String...)], for any command that accepts etcd's flags.
+  public static ServerProcess start(List<String> command, Path directory, String... flags)
       throws IOException {
-    return start(program, directory, Map.of(), plain(), flags);
+    return start(command, directory, Map.of(), plaintextUrl(), flags);
   }
 
-  private static List<String> plain() throws IOException {
-    return List.of("http" + LOCAL + Ports.free());
+  private static List<String> plaintextUrl() throws IOException {
+    return List.of("http" + LOOPBACK + Ports.free());
   }
 
-  /// Like [#kvorum(Path, String...)], but clients and other members need TLS, and a certificate of
-  /// an authority that `files` name.
+  /// Like [#kvorum(Path, String...)], but requires mutual TLS from clients and peers.
   ///
-  /// @param furtherUrls further URLs for clients, with or without TLS
-  public static ServerProcess encrypted(
-      Path directory, CertificateFiles files, List<String> furtherUrls, String... flags)
+  /// @param extraUrls additional client URLs to listen on, with or without TLS
+  public static ServerProcess withTls(
+      Path directory, CertificateFiles files, List<String> extraUrls, String... flags)
       throws IOException {
-    return encrypted(directory, Map.of(), files, furtherUrls, flags);
+    return withTls(directory, Map.of(), files, extraUrls, flags);
   }
 
-  /// Like [#encrypted(Path, CertificateFiles, List, String...)], with further environment
+  /// Like [#withTls(Path, CertificateFiles, List, String...)], with additional environment
   /// variables.
-  public static ServerProcess encrypted(
+  public static ServerProcess withTls(
       Path directory,
       Map<String, String> environment,
       CertificateFiles files,
-      List<String> furtherUrls,
+      List<String> extraUrls,
       String... flags)
       throws IOException {
-    List<String> urls = new ArrayList<>(List.of("https" + LOCAL + Ports.free()));
-    urls.addAll(furtherUrls);
+    List<String> urls = new ArrayList<>(List.of("https" + LOOPBACK + Ports.free()));
+    urls.addAll(extraUrls);
     List<String> all = new ArrayList<>(files.flags());
-    all.add(METRICS_FLAG + "http" + LOCAL + Ports.free());
+    all.add(METRICS_FLAG + "http" + LOOPBACK + Ports.free());
     all.addAll(List.of(flags));
     return start(
         ServerKind.KVORUM.command(), directory, environment, urls, all.toArray(String[]::new));
   }
 
-  /// @param clientUrls the first one has the port of [#endpoint], and its scheme is also that of
-  ///   the peer URL
+  /// @param clientUrls the first is advertised, and also determines the scheme of the peer URL
   private static ServerProcess start(
-      List<String> program,
+      List<String> command,
       Path directory,
       Map<String, String> environment,
       List<String> clientUrls,
       String... flags)
       throws IOException {
     URI client = URI.create(clientUrls.getFirst());
-    String peer = client.getScheme() + LOCAL + Ports.free();
-    List<String> all = new ArrayList<>();
-    all.addAll(
-        List.of(
-            "--name=default",
-            "--data-dir=" + directory.resolve("default.etcd"),
-            "--listen-client-urls=" + String.join(",", clientUrls),
-            "--advertise-client-urls=" + client,
-            "--listen-peer-urls=" + peer,
-            "--initial-advertise-peer-urls=" + peer,
-            "--initial-cluster=default=" + peer));
+    String peer = client.getScheme() + LOOPBACK + Ports.free();
+    List<String> all =
+        new ArrayList<>(
+            List.of(
+                "--name=default",
+                "--data-dir=" + directory.resolve("default.etcd"),
+                "--listen-client-urls=" + String.join(",", clientUrls),
+                "--advertise-client-urls=" + client,
+                "--listen-peer-urls=" + peer,
+                "--initial-advertise-peer-urls=" + peer,
+                "--initial-cluster=default=" + peer));
     all.addAll(List.of(flags));
-    ServerProcess server = spawn(program, directory, environment, client.getPort(), all);
+    ServerProcess server = spawn(command, directory, environment, client.getPort(), all);
     server.awaitHealthy();
     return server;
   }
 
-  /// Starts a server with exactly these flags, and does not wait until it is healthy.
-  ///
-  /// @param directory the directory for its output
-  /// @param clientPort the client port that the flags set
+  /// See [#spawn(List, Path, Map, int, List)].
   public static ServerProcess spawn(
       ServerKind kind,
       Path directory,
@@ -134,88 +129,76 @@ public final class ServerProcess implements AutoCloseable {
     return spawn(kind.command(), directory, environment, clientPort, flags);
   }
 
-  /// Like [#spawn(ServerKind, Path, Map, int, List)], for any program that accepts these flags.
+  /// Starts a server with exactly the given flags, without waiting until it is healthy.
   ///
-  /// @param program its command line without flags
-  /// @param directory the directory for its output
-  /// @param clientPort the client port that the flags set
+  /// @param directory where to write the log file
+  /// @param clientPort the client port that `flags` configure
   public static ServerProcess spawn(
-      List<String> program,
+      List<String> command,
       Path directory,
       Map<String, String> environment,
       int clientPort,
       List<String> flags)
       throws IOException {
-    List<String> command = new ArrayList<>(program);
-    command.addAll(flags);
-    Path output = directory.resolve("server.log");
-    ProcessBuilder builder = new ProcessBuilder(command);
+    Path logFile = directory.resolve("server.log");
+    ProcessBuilder builder =
+        new ProcessBuilder(Stream.concat(command.stream(), flags.stream()).toList());
     builder.environment().put("MALLOC_ARENA_MAX", "2");
     builder.environment().put("MALLOC_MMAP_THRESHOLD_", "1048576");
     builder.environment().putAll(environment);
     builder.redirectErrorStream(true);
-    builder.redirectOutput(ProcessBuilder.Redirect.appendTo(output.toFile()));
-    return new ServerProcess(builder, clientPort, output);
+    builder.redirectOutput(ProcessBuilder.Redirect.appendTo(logFile.toFile()));
+    return new ServerProcess(builder, clientPort, logFile);
   }
 
-  /// Starts the same server again with its data and ports, and waits until it is healthy. The
-  /// process of this object must have ended.
-  public ServerProcess again() throws IOException {
-    ServerProcess server = spawnedAgain();
+  /// Starts a new process with the same command line, and waits until it is healthy. This process
+  /// must have exited.
+  public ServerProcess restart() throws IOException {
+    ServerProcess server = respawn();
     server.awaitHealthy();
     return server;
   }
 
-  /// Like [#again], but does not wait.
-  public ServerProcess spawnedAgain() throws IOException {
-    return new ServerProcess(builder, clientPort, output);
+  /// Like [#restart], without waiting.
+  public ServerProcess respawn() throws IOException {
+    return new ServerProcess(builder, clientPort, logFile);
   }
 
-  /// Finds a program on the PATH. Tests that need a missing program are skipped.
-  public static Optional<Path> program(String name) {
-    for (String folder :
-        System.getenv().getOrDefault("PATH", "").split(System.getProperty("path.separator"), -1)) {
-      Path candidate = Path.of(folder, name);
-      if (Files.isExecutable(candidate)) {
-        return Optional.of(candidate);
-      }
-    }
-    return Optional.empty();
-  }
-
-  /// Waits until the server reports that it is healthy, which means that it has a leader.
+  /// Waits until `/health` succeeds, which implies that the server has a leader.
   ///
-  /// @throws IOException if the process ends, or is not healthy after a minute; it is killed then
+  /// @throws IOException if the process exits, or if the wait is interrupted or times out after a
+  ///   minute, in which case the process is killed
   public void awaitHealthy() throws IOException {
-    HttpRequest request =
-        HttpRequest.newBuilder(URI.create(plainUrl() + "/health"))
-            .timeout(Duration.ofSeconds(2))
-            .build();
-    long deadline = System.nanoTime() + START_LIMIT.toNanos();
+    long deadlineNanos = System.nanoTime() + START_TIMEOUT.toNanos();
     try {
-      while (System.nanoTime() < deadline) {
-        try {
-          if (HTTP.send(request, HttpResponse.BodyHandlers.ofString()).statusCode() == 200) {
-            return;
-          }
-        } catch (IOException e) {
-          // The server does not listen yet.
+      while (System.nanoTime() < deadlineNanos) {
+        if (isHealthy()) {
+          return;
         }
         if (process.waitFor(20, TimeUnit.MILLISECONDS)) {
-          throw new IOException("server ended with status " + process.exitValue() + ":\n" + said());
+          throw new IOException(exitReport());
         }
       }
     } catch (InterruptedException e) {
+      Processes.killTree(process.toHandle());
       Thread.currentThread().interrupt();
-      throw new IOException("interrupted while the server started", e);
+      throw new IOException("interrupted while the server was starting", e);
     }
-    process.destroyForcibly();
-    throw new IOException("server not healthy in time:\n" + said());
+    Processes.killTree(process.toHandle());
+    throw new IOException("server did not become healthy in time:\n" + log());
   }
 
-  /// The URL at which the server answers `/health` and `/metrics` without TLS: that of the client
-  /// port, unless there is one for metrics.
-  public String plainUrl() {
+  private boolean isHealthy() throws InterruptedException {
+    try {
+      return get("/health", PROBE_TIMEOUT).statusCode() == 200;
+    } catch (IOException _) {
+      return false; // Not listening yet.
+    }
+  }
+
+  /// The base URL of `/health` and `/metrics`: the plaintext metrics listener if there is one, and
+  /// otherwise the client port.
+  public String httpUrl() {
     return builder.command().stream()
         .filter(flag -> flag.startsWith(METRICS_FLAG))
         .reduce((_, last) -> last)
@@ -223,14 +206,42 @@ public final class ServerProcess implements AutoCloseable {
         .flatMap(flag -> Stream.of(flag.substring(METRICS_FLAG.length()).split(",", -1)))
         .filter(url -> url.startsWith("http:"))
         .findFirst()
-        .orElse("http" + LOCAL + clientPort);
+        .orElse("http" + LOOPBACK + clientPort);
+  }
+
+  /// Fetches a path under [#httpUrl()] and returns the response body, whatever the status code.
+  public String get(String path) throws IOException, InterruptedException {
+    return get(path, REQUEST_TIMEOUT).body();
+  }
+
+  private HttpResponse<String> get(String path, Duration timeout)
+      throws IOException, InterruptedException {
+    return HTTP.send(
+        HttpRequest.newBuilder(URI.create(httpUrl() + path)).timeout(timeout).build(),
+        HttpResponse.BodyHandlers.ofString());
+  }
+
+  /// Scrapes `/metrics` and sums the matching samples; returns 0 if there are none.
+  ///
+  /// @param series a metric name, which matches any labels, or a name with its complete label set
+  public double metric(String series) throws IOException, InterruptedException {
+    return get("/metrics")
+        .lines()
+        .filter(line -> line.startsWith(series + " ") || line.startsWith(series + "{"))
+        .mapToDouble(line -> Double.parseDouble(line.substring(line.lastIndexOf(' '))))
+        .sum();
+  }
+
+  /// Opens a plaintext gRPC channel to the client port. The caller must shut it down.
+  public ManagedChannel newChannel() {
+    return Grpc.newChannelBuilder(endpoint(), InsecureChannelCredentials.create()).build();
   }
 
   public int clientPort() {
     return clientPort;
   }
 
-  /// The address `127.0.0.1:port` for clients.
+  /// The client address, as `127.0.0.1:port`.
   public String endpoint() {
     return "127.0.0.1:" + clientPort;
   }
@@ -239,111 +250,111 @@ public final class ServerProcess implements AutoCloseable {
     return process.pid();
   }
 
-  public Path output() {
-    return output;
+  public Path logFile() {
+    return logFile;
   }
 
   public boolean isAlive() {
     return process.isAlive();
   }
 
-  /// The resident memory of the process (`VmRSS` in Linux).
-  ///
-  /// @throws IOException if the process has ended, or the system is not Linux
+  /// The resident set size. Requires Linux and a live process.
   public long residentBytes() throws IOException {
-    for (String line : Files.readAllLines(facts().resolve("status"))) {
-      if (line.startsWith("VmRSS:")) {
+    return statusBytes("VmRSS:");
+  }
+
+  /// The peak resident set size. Requires Linux and a live process.
+  public long peakResidentBytes() throws IOException {
+    return statusBytes("VmHWM:");
+  }
+
+  private long statusBytes(String field) throws IOException {
+    for (String line : Files.readAllLines(procfs("status"))) {
+      if (line.startsWith(field)) {
         return Long.parseLong(line.replaceAll("\\D", "")) << 10;
       }
     }
-    throw new IOException("no VmRSS of process " + pid());
+    throw new IOException("process " + pid() + " does not report " + field);
   }
 
-  /// The number of files and sockets that the process has open.
-  ///
-  /// @throws IOException if the process has ended, or the system is not Linux
+  /// The number of open file descriptors. Requires Linux and a live process.
   public long openFiles() throws IOException {
-    try (Stream<Path> files = Files.list(facts().resolve("fd"))) {
+    try (Stream<Path> files = Files.list(procfs("fd"))) {
       return files.count();
     }
   }
 
-  private Path facts() {
-    return Path.of("/proc", Long.toString(pid()));
+  private Path procfs(String name) {
+    return Path.of("/proc", Long.toString(pid()), name);
   }
 
-  /// Waits until the process has ended by itself, and returns its exit status.
+  /// Waits for the process to exit on its own, and returns its exit status.
   ///
-  /// @throws IOException if it still runs after `limit`
-  public int awaitExit(Duration limit) throws IOException, InterruptedException {
-    if (!process.waitFor(limit.toMillis(), TimeUnit.MILLISECONDS)) {
-      throw new IOException("server still runs after " + limit);
+  /// @throws IOException if it is still running after `timeout`
+  public int awaitExit(Duration timeout) throws IOException, InterruptedException {
+    if (!process.waitFor(timeout.toMillis(), TimeUnit.MILLISECONDS)) {
+      throw new IOException("server is still running after " + timeout);
     }
-    endExpected = true;
+    exitExpected = true;
     return process.exitValue();
   }
 
-  /// Sends SIGKILL, and returns when the process has ended.
+  /// Sends SIGKILL and waits for the process to exit.
   public void kill() {
-    endExpected = true;
-    process.destroyForcibly();
-    process.onExit().join();
+    exitExpected = true;
+    process.destroyForcibly().onExit().join();
   }
 
-  /// Sends SIGTERM, and returns the exit status when the process has ended.
+  /// Sends SIGTERM, waits for the process to exit, and returns its exit status.
   public int terminate() {
-    endExpected = true;
+    exitExpected = true;
     process.destroy();
-    process.onExit().join();
-    return process.exitValue();
+    return process.onExit().join().exitValue();
   }
 
-  /// Sends SIGTERM, and SIGKILL if the process still runs after `limit`. Returns whether SIGTERM
-  /// was enough.
-  public boolean terminate(Duration limit) throws InterruptedException {
-    endExpected = true;
+  /// Sends SIGTERM, followed by SIGKILL if the process is still running after `gracePeriod`.
+  /// Returns whether it exited gracefully.
+  public boolean terminate(Duration gracePeriod) throws InterruptedException {
+    exitExpected = true;
     process.destroy();
-    boolean ended = process.waitFor(limit.toMillis(), TimeUnit.MILLISECONDS);
+    boolean exited = process.waitFor(gracePeriod.toMillis(), TimeUnit.MILLISECONDS);
     kill();
-    return ended;
+    return exited;
   }
 
-  /// Whether the process has ended although nobody asked it to.
-  public boolean hasEndedByItself() {
-    return !process.isAlive() && !endExpected;
+  /// Whether the process has exited without having been stopped or awaited.
+  public boolean hasExitedUnexpectedly() {
+    return !process.isAlive() && !exitExpected;
   }
 
-  /// Sends SIGSTOP. The process stops working, but its connections stay open.
+  /// Suspends the process with SIGSTOP. Its connections stay open.
   public void pause() throws IOException {
-    signal("STOP");
+    Processes.signal(process.toHandle(), "STOP");
   }
 
-  /// Sends SIGCONT, which ends the effect of [#pause].
+  /// Resumes a paused process with SIGCONT.
   public void resume() throws IOException {
-    signal("CONT");
-  }
-
-  private void signal(String name) throws IOException {
-    Process kill = new ProcessBuilder("kill", "-" + name, Long.toString(pid())).start();
-    int status = kill.onExit().join().exitValue();
-    if (status != 0 && process.isAlive()) {
-      throw new IOException("kill -%s %d ended with status %d".formatted(name, pid(), status));
-    }
+    Processes.signal(process.toHandle(), "CONT");
   }
 
   @Override
   public void close() {
-    if (!process.isAlive() && !endExpected) {
-      System.out.printf("server ended with status %d:%n%s%n", process.exitValue(), said());
+    if (hasExitedUnexpectedly()) {
+      System.out.println(exitReport());
     }
+    Processes.killTree(process.toHandle());
     kill();
   }
 
-  private String said() {
+  private String exitReport() {
+    return "server exited with status " + process.exitValue() + ":\n" + log();
+  }
+
+  private String log() {
     try {
-      return Files.readString(output);
+      return Files.readString(logFile);
     } catch (IOException e) {
-      return "(its output cannot be read: " + e + ")";
+      return "(cannot read the log: " + e + ")";
     }
   }
 }

@@ -97,15 +97,12 @@ class LauncherTest {
     for (String tool : TOOLS) {
       offer(tool);
     }
-    run("mkfifo", checkout.resolve("go").toString());
+    Processes.run("mkfifo", checkout.resolve("go").toString());
   }
 
   @AfterEach
   void stop() {
-    for (Process process : started) {
-      process.descendants().forEach(ProcessHandle::destroyForcibly);
-      process.destroyForcibly();
-    }
+    started.forEach(process -> Processes.killTree(process.toHandle()));
   }
 
   private static void script(Path file, String text) throws IOException {
@@ -115,14 +112,10 @@ class LauncherTest {
 
   /// Makes a program of this machine available to the launcher.
   private void offer(String tool) throws IOException {
-    var found = ServerProcess.program(tool);
+    var found = Processes.find(tool);
     if (found.isPresent()) {
       script(tools.resolve(tool), "#!/bin/sh\nexec " + found.get() + " \"$@\"\n");
     }
-  }
-
-  private static void run(String... command) throws Exception {
-    assertThat(new ProcessBuilder(command).inheritIO().start().waitFor()).isZero();
   }
 
   private Process launch(String... arguments) throws IOException {
@@ -137,7 +130,7 @@ class LauncherTest {
     builder.environment().clear();
     builder.environment().put("PATH", tools.toString());
     builder.environment().put("KVORUM_JAVA_HOME", jdk.toString());
-    Process process = builder.start();
+    Process process = Processes.start(builder);
     started.add(process);
     return process;
   }
@@ -236,7 +229,7 @@ class LauncherTest {
     assertThat(lines.getLast()).as("%s", lines).isNotNull();
     assertThat(lines).anyMatch(line -> line.contains("\"name\":\"nöd1\",\"data-dir\":\"dät\""));
     script(start, "#!/bin/sh\ntest -d \"${0%/*}/dät/member\"\n");
-    run(start.toString());
+    Processes.run(start.toString());
   }
 
   /// Creates a stamp file of the launcher that is newer than all sources.

@@ -1,7 +1,7 @@
 package io.kvorum.benchmarks.cluster;
 
 import io.kvorum.benchmarks.load.ProcessCost;
-import io.kvorum.e2e.ServerProcess;
+import io.kvorum.e2e.cluster.ClusterMember;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Locale;
@@ -21,14 +21,13 @@ record Arrival(Duration time, ProcessCost leader, ProcessCost joiner) {
     void run() throws IOException;
   }
 
-  static Arrival measure(GroupMember leader, GroupMember joiner, Start start)
+  static Arrival measure(ClusterMember leader, ClusterMember joiner, Start start)
       throws IOException, InterruptedException {
     long revision = RevisionWatch.revisionOf(leader);
-    ServerProcess leading = leader.running();
-    ProcessCost.resetPeak(leading.pid());
-    double leaderBefore = ProcessCost.of(leading.pid()).cpuSeconds();
-    double joinerBefore =
-        joiner.isRunning() ? ProcessCost.of(joiner.running().pid()).cpuSeconds() : 0;
+
+    ProcessCost.resetPeak(leader.pid());
+    double leaderBefore = ProcessCost.of(leader.pid()).cpuSeconds();
+    double joinerBefore = joiner.isRunning() ? ProcessCost.of(joiner.pid()).cpuSeconds() : 0;
     long startNanos = System.nanoTime();
     start.run();
     RevisionWatch.await(joiner, revision, PATIENCE);
@@ -36,8 +35,8 @@ record Arrival(Duration time, ProcessCost leader, ProcessCost joiner) {
     Thread.sleep(SETTLING);
     return new Arrival(
         time,
-        ProcessCost.of(leading.pid()).since(leaderBefore),
-        ProcessCost.of(joiner.running().pid()).since(joinerBefore));
+        ProcessCost.of(leader.pid()).since(leaderBefore),
+        ProcessCost.of(joiner.pid()).since(joinerBefore));
   }
 
   /// Formats this as a row of the table in [ArrivalReport], without its first columns.

@@ -3,6 +3,7 @@ package io.kvorum.benchmarks.cluster;
 import io.kvorum.benchmarks.Provenance;
 import io.kvorum.e2e.Directories;
 import io.kvorum.e2e.ServerKind;
+import io.kvorum.e2e.cluster.Cluster;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -19,7 +20,7 @@ final class ArrivalContest {
   private final List<Contestant> contestants = new ArrayList<>();
 
   /// One of the groups that are compared.
-  record Contestant(String name, MemberGroup group) {}
+  record Contestant(String name, Cluster cluster) {}
 
   /// Fills a group, and stops it.
   @FunctionalInterface
@@ -58,7 +59,7 @@ final class ArrivalContest {
   /// @param flags further flags for all members
   void add(String name, ServerKind kind, List<String> flags) throws IOException {
     Path place = directory.resolve(name.replaceAll("\\W+", "-"));
-    contestants.add(new Contestant(name, new MemberGroup(kind, 3, place, flags)));
+    contestants.add(new Contestant(name, Cluster.builder(place).server(kind).flags(flags).build()));
   }
 
   /// Runs all rounds, and compares each group with the one that was added last.
@@ -79,7 +80,7 @@ final class ArrivalContest {
       report.compareWith(contestants.getLast().name());
       report.appendTo(Provenance.root().resolve("benchmarks/results/cluster.md"));
     } finally {
-      contestants.forEach(contestant -> contestant.group().close());
+      contestants.forEach(contestant -> contestant.cluster().close());
     }
     Directories.delete(directory); // after a failure it is kept for analysis
   }

@@ -12,7 +12,10 @@ import io.kvorum.benchmarks.load.PutLoad;
 import io.kvorum.benchmarks.load.Values;
 import io.kvorum.e2e.Directories;
 import io.kvorum.e2e.EtcdPrograms;
+import io.kvorum.e2e.Processes;
 import io.kvorum.e2e.ServerKind;
+import io.kvorum.e2e.cluster.Cluster;
+import io.kvorum.e2e.cluster.ClusterMember;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -58,7 +61,7 @@ public final class Backups {
       ServerKind kind,
       List<String> restore,
       Path directory,
-      MemberGroup group,
+      Cluster cluster,
       List<List<Double>> measured) {
     /// Where the client saves the backup: in memory, as if it had a disk of its own.
     Path backup() {
@@ -100,12 +103,7 @@ public final class Backups {
   private void add(ServerKind kind, List<String> restore, Path directory) throws IOException {
     Path own = directory.resolve(kind.name());
     sides.add(
-        new Side(
-            kind,
-            restore,
-            own,
-            new MemberGroup(kind, 1, own.resolve("saved"), FLAGS),
-            new ArrayList<>()));
+        new Side(kind, restore, own, singleMember(kind, own.resolve("saved")), new ArrayList<>()));
   }
 
   private void run(int rounds) throws IOException, InterruptedException {
@@ -120,7 +118,7 @@ public final class Backups {
     say("|---|---|" + "---|".repeat(FIGURES.size()));
     try {
       for (Side side : sides) {
-        side.group().start(side.group().members());
+        side.cluster().start();
         new BulkWriter(side.kind().name(), endpoint(side), VALUES)
             .scattering()
             .write(keys, keys.count(), PUTS_PER_TXN);
@@ -135,7 +133,7 @@ public final class Backups {
       }
     } finally {
       for (Side side : sides) {
-        side.group().close();
+        side.cluster().close();
         Files.deleteIfExists(side.backup());
       }
     }
@@ -166,24 +164,23 @@ public final class Backups {
   }
 
   private static String endpoint(Side side) {
-    return side.group().member(0).endpoint();
+    return side.cluster().member(0).endpoint();
   }
 
   private List<Double> measure(Side side) throws IOException, InterruptedException {
     if (history == History.COMPACTED) {
-      Chores.compact(side.group().member(0));
+      Chores.compact(side.cluster().member(0));
       settle(side); // the store deletes its files meanwhile
     }
-    long pid = side.group().member(0).running().pid();
+    long pid = side.cluster().member(0).pid();
     ProcessCost.resetPeak(pid);
     long before = ProcessCost.of(pid).residentBytes();
     double save = seconds(() -> save(side));
     double memory = (ProcessCost.of(pid).peakBytes() - before) / (double) (1 << 20);
-    try (MemberGroup restored =
-        new MemberGroup(side.kind(), 1, side.directory().resolve("restored"), FLAGS)) {
-      double restore = seconds(() -> restored.restoreBackup(side.restore(), side.backup()));
-      double start = seconds(() -> restored.start(restored.members()));
-      restored.wipe();
+    try (Cluster restored = singleMember(side.kind(), side.directory().resolve("restored"))) {
+      double restore = seconds(() -> restore(side, restored.member(0)));
+      double start = seconds(restored::start);
+      restored.member(0).wipe();
       return List.of(save, memory, restore, start);
     }
   }
@@ -208,7 +205,21 @@ public final class Backups {
             "snapshot",
             "save",
             side.backup().toString());
-    MemberGroup.run(command, side.directory().resolve("save.log"));
+    Processes.run(command);
+  }
+
+  private static void restore(Side side, ClusterMember member) throws IOException {
+    List<String> command = new ArrayList<>(side.restore());
+    command.add(side.backup().toString());
+    command.add("--name=" + member.name());
+    command.add("--data-dir=" + member.dataDirectory());
+    command.add("--initial-advertise-peer-urls=" + member.peerUrl());
+    command.add(Cluster.initialClusterFlag(List.of(member)));
+    Processes.run(command);
+  }
+
+  private static Cluster singleMember(ServerKind kind, Path directory) throws IOException {
+    return Cluster.builder(directory).server(kind).size(1).flags(FLAGS).build();
   }
 
   /// Runs a light write load that is not measured.

@@ -5,6 +5,8 @@ import io.kvorum.benchmarks.load.BulkWriter;
 import io.kvorum.benchmarks.load.Keys;
 import io.kvorum.benchmarks.load.Values;
 import io.kvorum.e2e.ServerKind;
+import io.kvorum.e2e.cluster.Cluster;
+import io.kvorum.e2e.cluster.ClusterMember;
 import java.io.IOException;
 import java.util.List;
 
@@ -40,33 +42,30 @@ public final class CatchUp {
   /// Stops the last member, and then writes the revisions that it misses.
   private static void fill(Contestant contestant, int missed)
       throws IOException, InterruptedException {
-    MemberGroup group = contestant.group();
-    group.start(group.members());
-    new BulkWriter(contestant.name() + ", before", group.leader().endpoint(), VALUES)
+    Cluster cluster = contestant.cluster();
+    cluster.start();
+    new BulkWriter(contestant.name() + ", before", cluster.leader().endpoint(), VALUES)
         .write(KEYS, 1000, 1);
-    group.members().getLast().stop();
-    awaitLeader(group);
-    new BulkWriter(contestant.name(), group.leader().endpoint(), VALUES).write(KEYS, missed, 1);
-    group.stop();
-    group.save();
-  }
+    cluster.members().getLast().stop();
 
-  /// Waits until there is a leader, because the stopped member may have been the leader.
-  private static void awaitLeader(MemberGroup group) throws IOException {
-    for (GroupMember member : group.members()) {
-      if (member.isRunning()) {
-        member.awaitHealthy();
-      }
-    }
+    new BulkWriter(contestant.name(), cluster.leader().endpoint(), VALUES).write(KEYS, missed, 1);
+    cluster.stop();
+    DataDirectories.save(cluster);
   }
 
   private static Arrival measure(Contestant contestant) throws IOException, InterruptedException {
-    MemberGroup group = contestant.group();
-    group.restore();
-    GroupMember joiner = group.members().getLast();
-    group.start(group.members().subList(0, 2));
-    Arrival arrival = Arrival.measure(group.leader(), joiner, () -> group.startOnly(joiner));
-    group.stop();
+    Cluster cluster = contestant.cluster();
+    DataDirectories.restore(cluster);
+    ClusterMember joiner = cluster.members().getLast();
+    List<ClusterMember> others = cluster.members().subList(0, 2);
+    for (ClusterMember member : others) {
+      member.start();
+    }
+    for (ClusterMember member : others) {
+      member.awaitHealthy();
+    }
+    Arrival arrival = Arrival.measure(cluster.leader(), joiner, joiner::start);
+    cluster.stop();
     return arrival;
   }
 }

@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
-import io.grpc.netty.NettyChannelBuilder;
+import io.kvorum.e2e.cluster.ClusterMember;
 import io.kvorum.proto.etcd.CompactionRequest;
 import io.kvorum.proto.etcd.KVGrpc;
 import io.kvorum.proto.etcd.KVGrpc.KVBlockingStub;
@@ -20,7 +20,7 @@ public final class Chores {
 
   /// Compacts all history, and waits until it is deleted. Servers in production do not keep all of
   /// it either.
-  public static void compact(GroupMember member) {
+  public static void compact(ClusterMember member) {
     try {
       var _ =
           on(
@@ -39,7 +39,7 @@ public final class Chores {
   }
 
   /// The newest revision of the store.
-  public static long revision(GroupMember member) {
+  public static long revision(ClusterMember member) {
     return on(member, Chores::revision);
   }
 
@@ -49,9 +49,8 @@ public final class Chores {
     return kv.range(nothing).getHeader().getRevision();
   }
 
-  private static <T> T on(GroupMember member, Function<KVBlockingStub, T> chore) {
-    ManagedChannel channel =
-        NettyChannelBuilder.forTarget(member.endpoint()).usePlaintext().build();
+  private static <T> T on(ClusterMember member, Function<KVBlockingStub, T> chore) {
+    ManagedChannel channel = member.process().newChannel();
     try {
       return chore.apply(
           KVGrpc.newBlockingStub(channel).withDeadlineAfter(LIMIT_SECONDS, TimeUnit.SECONDS));

@@ -5,6 +5,8 @@ import io.kvorum.benchmarks.load.BulkWriter;
 import io.kvorum.benchmarks.load.Keys;
 import io.kvorum.benchmarks.load.Values;
 import io.kvorum.e2e.ServerKind;
+import io.kvorum.e2e.cluster.Cluster;
+import io.kvorum.e2e.cluster.ClusterMember;
 import java.io.IOException;
 import java.util.List;
 
@@ -34,25 +36,24 @@ public final class CutOff {
   }
 
   private static void found(Contestant contestant) throws IOException, InterruptedException {
-    MemberGroup group = contestant.group();
-    group.start(group.members());
-    group.stop();
-    group.save();
+    Cluster cluster = contestant.cluster();
+    cluster.start();
+    cluster.stop();
+    DataDirectories.save(cluster);
   }
 
   /// Measures one round. Each round begins with the same data directories.
   private static Arrival measure(Contestant contestant, int missed)
       throws IOException, InterruptedException {
-    MemberGroup group = contestant.group();
-    group.restore();
-    group.start(group.members());
-    GroupMember leader = group.leader();
-    GroupMember still =
-        group.members().stream().filter(member -> !member.equals(leader)).findFirst().orElseThrow();
-    still.running().pause();
+    Cluster cluster = contestant.cluster();
+    DataDirectories.restore(cluster);
+    cluster.start();
+    ClusterMember leader = cluster.leader();
+    ClusterMember still = cluster.followers().getFirst();
+    still.pause();
     new BulkWriter(contestant.name(), leader.endpoint(), VALUES).write(KEYS, missed, 1);
-    Arrival arrival = Arrival.measure(group.leader(), still, () -> still.running().resume());
-    group.stop();
+    Arrival arrival = Arrival.measure(cluster.leader(), still, still::resume);
+    cluster.stop();
     return arrival;
   }
 }

@@ -11,7 +11,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.OptionalInt;
 
 /// Measures how long writes stop when a cluster of three members loses its leader. If the leader is
 /// killed, this is the time from the kill to the first acknowledged write at the other members. If
@@ -36,7 +35,7 @@ public final class FailOver {
       Path place = Files.createDirectories(directory.resolve(kind.name()));
       return new Side(
           kind,
-          Cluster.start(Cluster.Settings.of(kind, 3, place)),
+          Cluster.builder(place).server(kind).proxied().start(),
           new ArrayList<>(),
           new ArrayList<>());
     }
@@ -69,7 +68,7 @@ public final class FailOver {
   }
 
   private static Duration killLeader(Cluster cluster) throws Exception {
-    ClusterMember leader = leaderOf(cluster);
+    ClusterMember leader = cluster.leader();
     try (PacedWriters writers = PacedWriters.at(survivors(cluster, leader), PACE)) {
       Thread.sleep(BEFORE);
       long begin = System.nanoTime();
@@ -81,11 +80,11 @@ public final class FailOver {
   }
 
   private static Duration stopLeader(Cluster cluster) throws Exception {
-    ClusterMember leader = leaderOf(cluster);
+    ClusterMember leader = cluster.leader();
     try (PacedWriters writers = PacedWriters.at(survivors(cluster, leader), PACE)) {
       Thread.sleep(BEFORE);
       long begin = System.nanoTime();
-      boolean _ = leader.terminate(PATIENCE);
+      boolean _ = leader.process().terminate(PATIENCE);
       Thread.sleep(AFTER);
       Duration gap = writers.longestPauseSince(begin);
       restart(leader);
@@ -94,8 +93,7 @@ public final class FailOver {
   }
 
   private static void restart(ClusterMember member) throws Exception {
-    member.start();
-    member.awaitHealthy();
+    member.restart();
     Thread.sleep(AFTER); // lets the cluster settle
   }
 
@@ -103,14 +101,6 @@ public final class FailOver {
     return cluster.endpoints().stream()
         .filter(endpoint -> !endpoint.equals(leader.endpoint()))
         .toList();
-  }
-
-  private static ClusterMember leaderOf(Cluster cluster) throws IOException {
-    List<String> endpoints = cluster.endpoints();
-    OptionalInt leader = PacedWriters.leaderAmong(endpoints);
-    return cluster
-        .members()
-        .get(leader.orElseThrow(() -> new IOException("no leader among " + endpoints)));
   }
 
   private static void report(PrintStream out, Side kvorum, Side etcd) {

@@ -5,6 +5,8 @@ import io.kvorum.benchmarks.load.BulkWriter;
 import io.kvorum.benchmarks.load.Keys;
 import io.kvorum.benchmarks.load.Values;
 import io.kvorum.e2e.ServerKind;
+import io.kvorum.e2e.cluster.Cluster;
+import io.kvorum.e2e.cluster.ClusterMember;
 import java.io.IOException;
 import java.util.List;
 
@@ -37,21 +39,22 @@ public final class Newcomer {
 
   private static void fill(Contestant contestant, int keys)
       throws IOException, InterruptedException {
-    MemberGroup group = contestant.group();
-    group.start(group.members());
-    new BulkWriter(contestant.name(), group.leader().endpoint(), VALUES)
+    Cluster cluster = contestant.cluster();
+    cluster.start();
+    new BulkWriter(contestant.name(), cluster.leader().endpoint(), VALUES)
         .write(Keys.of(keys), keys, PUTS_PER_TXN);
-    group.stop();
+    cluster.stop();
   }
 
   private static Arrival measure(Contestant contestant) throws IOException, InterruptedException {
-    MemberGroup group = contestant.group();
-    group.start(group.members());
-    MemberGroup.Newcomer newcomer = group.add();
-    Arrival arrival =
-        Arrival.measure(group.leader(), newcomer.member(), () -> group.start(newcomer));
-    group.remove(newcomer);
-    group.stop();
+    Cluster cluster = contestant.cluster();
+    cluster.start();
+    ClusterMember newcomer = cluster.addMember("n4");
+    Arrival arrival = Arrival.measure(cluster.leader(), newcomer, newcomer::start);
+    newcomer.stop();
+    cluster.removeMember(newcomer);
+    newcomer.wipe();
+    cluster.stop();
     return arrival;
   }
 }

@@ -2,21 +2,16 @@ package io.kvorum.benchmarks.cluster;
 
 import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
-import io.grpc.StatusRuntimeException;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.StreamObserver;
 import io.kvorum.proto.etcd.KVGrpc;
 import io.kvorum.proto.etcd.KVGrpc.KVStub;
-import io.kvorum.proto.etcd.MaintenanceGrpc;
 import io.kvorum.proto.etcd.PutRequest;
 import io.kvorum.proto.etcd.PutResponse;
-import io.kvorum.proto.etcd.StatusRequest;
-import io.kvorum.proto.etcd.StatusResponse;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
-import java.util.OptionalInt;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
@@ -52,27 +47,6 @@ final class PacedWriters implements AutoCloseable {
 
   static ManagedChannel channel(String endpoint) {
     return NettyChannelBuilder.forTarget(endpoint).usePlaintext().build();
-  }
-
-  /// Finds the leader's endpoint, counted from 0.
-  static OptionalInt leaderAmong(List<String> endpoints) {
-    for (int i = 0; i < endpoints.size(); i++) {
-      ManagedChannel channel = channel(endpoints.get(i));
-      try {
-        StatusResponse status =
-            MaintenanceGrpc.newBlockingStub(channel)
-                .withDeadlineAfter(DEADLINE_SECONDS, TimeUnit.SECONDS)
-                .status(StatusRequest.getDefaultInstance());
-        if (status.getLeader() == status.getHeader().getMemberId()) {
-          return OptionalInt.of(i);
-        }
-      } catch (StatusRuntimeException e) {
-        // A member that does not answer does not count as the leader.
-      } finally {
-        channel.shutdownNow();
-      }
-    }
-    return OptionalInt.empty();
   }
 
   private void put(KVStub keys) {

@@ -3,6 +3,7 @@ package io.kvorum.benchmarks.cluster;
 import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
+import io.kvorum.e2e.cluster.ClusterMember;
 import io.kvorum.proto.etcd.KVGrpc;
 import io.kvorum.proto.etcd.RangeRequest;
 import java.io.IOException;
@@ -18,7 +19,7 @@ final class RevisionWatch {
   private RevisionWatch() {}
 
   /// The revision at which the member answers serializable reads.
-  static long revisionOf(GroupMember member) {
+  static long revisionOf(ClusterMember member) {
     ManagedChannel channel = PacedWriters.channel(member.endpoint());
     try {
       return revision(channel);
@@ -40,7 +41,7 @@ final class RevisionWatch {
   }
 
   /// Waits until the member answers serializable reads at `revision`.
-  static void await(GroupMember member, long revision, Duration patience)
+  static void await(ClusterMember member, long revision, Duration patience)
       throws IOException, InterruptedException {
     long deadline = System.nanoTime() + patience.toNanos();
     while (!isListening(member)) { // a channel would wait longer after each failed attempt
@@ -64,7 +65,7 @@ final class RevisionWatch {
     }
   }
 
-  private static boolean isListening(GroupMember member) {
+  private static boolean isListening(ClusterMember member) {
     try (Socket _ = new Socket(InetAddress.getLoopbackAddress(), member.clientPort())) {
       return true;
     } catch (IOException _) {
@@ -72,9 +73,11 @@ final class RevisionWatch {
     }
   }
 
-  private static void pause(GroupMember member, long deadline)
+  private static void pause(ClusterMember member, long deadline)
       throws IOException, InterruptedException {
-    var _ = member.running();
+    if (!member.isRunning()) {
+      throw new IOException(member.name() + " has exited; see " + member.logFile());
+    }
     if (System.nanoTime() - deadline > 0) {
       throw new IOException(member.endpoint() + " has not caught up in time");
     }

@@ -1,7 +1,7 @@
 package io.kvorum.benchmarks.compare;
 
-import io.kvorum.benchmarks.cluster.MemberGroup;
 import io.kvorum.benchmarks.load.LoadResult.Second;
+import io.kvorum.e2e.cluster.Cluster;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -17,12 +17,12 @@ interface Case {
   /// Runs the same load before the measurement, so that both servers are warm.
   ///
   /// @return the results of each second
-  default List<Second> warm(MemberGroup group, Duration time)
+  default List<Second> warm(Cluster cluster, Duration time)
       throws IOException, InterruptedException {
     return List.of();
   }
 
   /// Runs the case once with one of the servers.
-  Map<Figure, Double> measure(MemberGroup group, Duration time)
+  Map<Figure, Double> measure(Cluster cluster, Duration time)
       throws IOException, InterruptedException;
 }

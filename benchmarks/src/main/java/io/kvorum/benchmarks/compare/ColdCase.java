@@ -1,7 +1,5 @@
 package io.kvorum.benchmarks.compare;
 
-import io.kvorum.benchmarks.cluster.GroupMember;
-import io.kvorum.benchmarks.cluster.MemberGroup;
 import io.kvorum.benchmarks.load.LoadGenerator;
 import io.kvorum.benchmarks.load.LoadPlan;
 import io.kvorum.benchmarks.load.LoadResult;
@@ -9,6 +7,8 @@ import io.kvorum.benchmarks.load.LoadResult.Second;
 import io.kvorum.benchmarks.load.ProcessCost;
 import io.kvorum.benchmarks.load.Progress;
 import io.kvorum.benchmarks.load.Workload;
+import io.kvorum.e2e.cluster.Cluster;
+import io.kvorum.e2e.cluster.ClusterMember;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.EnumMap;
@@ -28,22 +28,22 @@ record ColdCase(String name, Workload load, int connections, int inFlight, List<
 
   /// Warms only the load generator. The member that is measured must be cold.
   @Override
-  public List<Second> warm(MemberGroup group, Duration time)
+  public List<Second> warm(Cluster cluster, Duration time)
       throws IOException, InterruptedException {
-    var _ = run(group.member(0), Duration.ZERO, time);
+    var _ = run(cluster.member(0), Duration.ZERO, time);
     return List.of();
   }
 
   @Override
-  public Map<Figure, Double> measure(MemberGroup group, Duration time)
+  public Map<Figure, Double> measure(Cluster cluster, Duration time)
       throws IOException, InterruptedException {
-    GroupMember member = group.member(0);
-    group.wipe();
+    ClusterMember member = cluster.member(0);
+    member.wipe();
     long begun = System.nanoTime();
-    group.start(group.members());
+    cluster.start();
     double seconds = (System.nanoTime() - begun) / 1e9;
 
-    long pid = member.running().pid();
+    long pid = member.pid();
     double startCpu = ProcessCost.of(pid).cpuSeconds();
     double startCompiling = compiling(ProcessCost.threads(pid));
     LoadResult result = run(member, FIRST, REST);
@@ -79,12 +79,12 @@ record ColdCase(String name, Workload load, int connections, int inFlight, List<
         .sum();
   }
 
-  private LoadResult run(GroupMember member, Duration settling, Duration time)
+  private LoadResult run(ClusterMember member, Duration settling, Duration time)
       throws IOException, InterruptedException {
     LoadPlan plan =
         LoadPlan.closed(List.of(member.endpoint()), connections, inFlight)
             .lasting(settling, time)
-            .measuring(List.of(member.running().pid()));
+            .measuring(List.of(member.pid()));
     try (LoadGenerator generator = new LoadGenerator(plan, Progress.none())) {
       return generator.run(load);
     }

@@ -3,13 +3,14 @@ package io.kvorum.benchmarks.compare;
 import static java.util.Objects.requireNonNullElse;
 
 import io.kvorum.benchmarks.Provenance;
-import io.kvorum.benchmarks.cluster.MemberGroup;
 import io.kvorum.benchmarks.load.BulkWriter;
 import io.kvorum.benchmarks.load.Keys;
 import io.kvorum.e2e.Authority;
 import io.kvorum.e2e.CertificateFiles;
 import io.kvorum.e2e.Directories;
 import io.kvorum.e2e.ServerKind;
+import io.kvorum.e2e.cluster.Cluster;
+import io.kvorum.e2e.cluster.ClusterBuilder;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -214,41 +215,47 @@ public final class Compare implements Callable<Integer> {
 
   private void run(Stage stage, List<Case> cases, Path directory, Comparison comparison)
       throws IOException, InterruptedException {
-    Map<ServerKind, MemberGroup> groups = new EnumMap<>(ServerKind.class);
+    Map<ServerKind, Cluster> clusters = new EnumMap<>(ServerKind.class);
     try {
       for (ServerKind kind : ServerKind.values()) {
         List<String> program = new ArrayList<>(stage.wrapper());
         program.addAll(kind.command());
-        MemberGroup group =
-            new MemberGroup(program, members, directory.resolve(kind.name()), flags);
-        groups.put(kind, group);
-        group.start(group.members());
+        ClusterBuilder builder =
+            Cluster.builder(directory.resolve(kind.name()))
+                .command(program)
+                .size(members)
+                .flags(flags);
+        if (flags.stream().anyMatch(flag -> flag.startsWith("--cert-file="))) {
+          builder.extraTlsPort();
+        }
+        Cluster cluster = builder.start();
+        clusters.put(kind, cluster);
         if (stage.filled() > 0) {
-          new BulkWriter(kind.name(), group.leader().endpoint(), stage.values())
+          new BulkWriter(kind.name(), cluster.leader().endpoint(), stage.values())
               .write(Keys.of(stage.filled()), stage.filled(), PUTS_PER_TXN);
         }
       }
       // A new process still compiles after one warm-up, so the first one takes twice as long.
       int warmUp = 2 * warmUpSeconds();
       for (Case one : cases) {
-        run(one, Duration.ofSeconds(warmUp), groups, comparison);
+        run(one, Duration.ofSeconds(warmUp), clusters, comparison);
         warmUp = warmUpSeconds();
       }
     } finally {
-      groups.values().forEach(MemberGroup::close);
+      clusters.values().forEach(Cluster::close);
     }
     Directories.delete(directory);
   }
 
   private void run(
-      Case one, Duration warmUp, Map<ServerKind, MemberGroup> groups, Comparison comparison)
+      Case one, Duration warmUp, Map<ServerKind, Cluster> clusters, Comparison comparison)
       throws IOException, InterruptedException {
-    for (Map.Entry<ServerKind, MemberGroup> side : groups.entrySet()) {
+    for (Map.Entry<ServerKind, Cluster> side : clusters.entrySet()) {
       System.out.println(one.name() + ": warming " + side.getKey());
       comparison.warmed(one, side.getKey(), one.warm(side.getValue(), warmUp));
     }
     for (int round = 1; round <= rounds(); round++) {
-      for (Map.Entry<ServerKind, MemberGroup> side : groups.entrySet()) {
+      for (Map.Entry<ServerKind, Cluster> side : clusters.entrySet()) {
         Map<Figure, Double> figures = one.measure(side.getValue(), Duration.ofSeconds(seconds()));
         comparison.measured(one, side.getKey(), figures);
         System.out.println(

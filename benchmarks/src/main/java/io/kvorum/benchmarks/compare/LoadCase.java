@@ -1,8 +1,6 @@
 package io.kvorum.benchmarks.compare;
 
 import io.kvorum.benchmarks.cluster.Chores;
-import io.kvorum.benchmarks.cluster.GroupMember;
-import io.kvorum.benchmarks.cluster.MemberGroup;
 import io.kvorum.benchmarks.load.Access;
 import io.kvorum.benchmarks.load.LoadGenerator;
 import io.kvorum.benchmarks.load.LoadPlan;
@@ -10,6 +8,8 @@ import io.kvorum.benchmarks.load.LoadResult;
 import io.kvorum.benchmarks.load.LoadResult.Second;
 import io.kvorum.benchmarks.load.Progress;
 import io.kvorum.benchmarks.load.Workload;
+import io.kvorum.e2e.cluster.Cluster;
+import io.kvorum.e2e.cluster.ClusterMember;
 import io.netty.handler.ssl.SslContext;
 import java.io.IOException;
 import java.time.Duration;
@@ -59,18 +59,18 @@ record LoadCase(
   }
 
   @Override
-  public List<Second> warm(MemberGroup group, Duration time)
+  public List<Second> warm(Cluster cluster, Duration time)
       throws IOException, InterruptedException {
-    return run(group, Duration.ZERO, time).timeline();
+    return run(cluster, Duration.ZERO, time).timeline();
   }
 
   @Override
-  public Map<Figure, Double> measure(MemberGroup group, Duration time)
+  public Map<Figure, Double> measure(Cluster cluster, Duration time)
       throws IOException, InterruptedException {
     if (access.token().isEmpty()) { // only root may compact
-      Chores.compact(group.leader());
+      Chores.compact(cluster.leader());
     }
-    LoadResult result = run(group, SETTLING, time);
+    LoadResult result = run(cluster, SETTLING, time);
     Map<Figure, Double> figures = new EnumMap<>(Figure.class);
     figures.put(Figure.THROUGHPUT, result.operationsPerSecond());
     figures.put(Figure.EVENTS, result.unitsPerSecond());
@@ -81,14 +81,14 @@ record LoadCase(
     return figures;
   }
 
-  private LoadResult run(MemberGroup group, Duration settling, Duration time)
+  private LoadResult run(Cluster cluster, Duration settling, Duration time)
       throws IOException, InterruptedException {
     List<Long> servers = new ArrayList<>();
-    for (GroupMember member : group.members()) {
-      servers.add(member.running().pid());
+    for (ClusterMember member : cluster.members()) {
+      servers.add(member.pid());
     }
     LoadPlan plan =
-        LoadPlan.closed(endpoints(group), connections, inFlight)
+        LoadPlan.closed(endpoints(cluster), connections, inFlight)
             .with(access)
             .lasting(settling, time)
             .measuring(servers);
@@ -101,18 +101,13 @@ record LoadCase(
     }
   }
 
-  private List<String> endpoints(MemberGroup group) throws IOException {
+  private List<String> endpoints(Cluster cluster) throws IOException {
     if (access.encryption().isPresent()) {
-      return group.members().stream().map(GroupMember::encryptedEndpoint).toList();
+      return cluster.members().stream().map(member -> "127.0.0.1:" + member.tlsPort()).toList();
     }
     if (target == Target.ALL_MEMBERS) {
-      return group.members().stream().map(GroupMember::endpoint).toList();
+      return cluster.endpoints();
     }
-    GroupMember leader = group.leader();
-    return group.members().stream()
-        .filter(member -> !member.equals(leader))
-        .limit(1)
-        .map(GroupMember::endpoint)
-        .toList();
+    return cluster.followers().stream().limit(1).map(ClusterMember::endpoint).toList();
   }
 }

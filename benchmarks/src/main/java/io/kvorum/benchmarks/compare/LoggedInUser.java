@@ -3,9 +3,8 @@ package io.kvorum.benchmarks.compare;
 import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
-import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.MetadataUtils;
-import io.kvorum.benchmarks.cluster.GroupMember;
+import io.kvorum.e2e.cluster.ClusterMember;
 import io.kvorum.proto.auth.Permission;
 import io.kvorum.proto.etcd.AuthDisableRequest;
 import io.kvorum.proto.etcd.AuthEnableRequest;
@@ -33,8 +32,8 @@ final class LoggedInUser implements AutoCloseable {
   private final AuthBlockingStub auth;
   private final String token;
 
-  LoggedInUser(GroupMember member) {
-    channel = NettyChannelBuilder.forTarget(member.endpoint()).usePlaintext().build();
+  LoggedInUser(ClusterMember member) {
+    channel = member.process().newChannel();
     auth = AuthGrpc.newBlockingStub(channel);
     var _ = auth.roleAdd(AuthRoleAddRequest.newBuilder().setName(NAME).build());
     var _ =

@@ -1,13 +1,13 @@
 package io.kvorum.benchmarks.compare;
 
-import io.kvorum.benchmarks.cluster.GroupMember;
-import io.kvorum.benchmarks.cluster.MemberGroup;
 import io.kvorum.benchmarks.load.Access;
 import io.kvorum.benchmarks.load.GreedyClient;
 import io.kvorum.benchmarks.load.GreedyLoad;
 import io.kvorum.benchmarks.load.LatencyProbe;
 import io.kvorum.benchmarks.load.LoadResult.Second;
 import io.kvorum.benchmarks.load.ProcessCost;
+import io.kvorum.e2e.cluster.Cluster;
+import io.kvorum.e2e.cluster.ClusterMember;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.EnumMap;
@@ -44,22 +44,22 @@ record NeighborCase(GreedyClient greedy, Optional<GreedyLoad> load) implements C
   /// Warms up the measured requests, and the greedy puts. A single request of the other greedy
   /// loads can take etcd many seconds.
   @Override
-  public List<Second> warm(MemberGroup group, Duration time)
+  public List<Second> warm(Cluster cluster, Duration time)
       throws IOException, InterruptedException {
     if (load.equals(Optional.of(GreedyLoad.PUTS))) {
-      var _ = measure(group, PUT_WARM_UP);
+      var _ = measure(cluster, PUT_WARM_UP);
     }
-    try (LoggedInUser user = new LoggedInUser(group.member(0));
-        LatencyProbe probe = probe(group.member(0), user)) {
+    try (LoggedInUser user = new LoggedInUser(cluster.member(0));
+        LatencyProbe probe = probe(cluster.member(0), user)) {
       var _ = probe.run(WARM_UP_PER_SECOND, time);
     }
     return List.of();
   }
 
   @Override
-  public Map<Figure, Double> measure(MemberGroup group, Duration time)
+  public Map<Figure, Double> measure(Cluster cluster, Duration time)
       throws IOException, InterruptedException {
-    GroupMember member = group.member(0);
+    ClusterMember member = cluster.member(0);
     Map<Figure, Double> figures = new EnumMap<>(Figure.class);
     try (LoggedInUser user = new LoggedInUser(member);
         LatencyProbe probe = probe(member, user)) {
@@ -85,18 +85,18 @@ record NeighborCase(GreedyClient greedy, Optional<GreedyLoad> load) implements C
     return figures;
   }
 
-  private static LatencyProbe probe(GroupMember member, LoggedInUser user) {
+  private static LatencyProbe probe(ClusterMember member, LoggedInUser user) {
     return new LatencyProbe(member.endpoint(), Access.ofUser(user.token()), GreedyLoad.KEYS);
   }
 
   /// Waits until the server has finished its background work. In particular, it may keep working on
   /// requests that have timed out, which would take CPU time from the other server's round.
-  private static void awaitIdle(GroupMember member) throws IOException, InterruptedException {
+  private static void awaitIdle(ClusterMember member) throws IOException, InterruptedException {
     long deadline = System.nanoTime() + IDLE_TIMEOUT.toNanos();
     while (System.nanoTime() - deadline < 0) {
-      double before = ProcessCost.of(member.running().pid()).cpuSeconds();
+      double before = ProcessCost.of(member.pid()).cpuSeconds();
       Thread.sleep(IDLE_WINDOW);
-      if (ProcessCost.of(member.running().pid()).cpuSeconds() - before < IDLE_CPU_SECONDS) {
+      if (ProcessCost.of(member.pid()).cpuSeconds() - before < IDLE_CPU_SECONDS) {
         return;
       }
     }

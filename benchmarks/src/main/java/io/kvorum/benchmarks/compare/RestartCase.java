@@ -1,12 +1,12 @@
 package io.kvorum.benchmarks.compare;
 
-import io.kvorum.benchmarks.cluster.GroupMember;
-import io.kvorum.benchmarks.cluster.MemberGroup;
 import io.kvorum.benchmarks.load.LoadGenerator;
 import io.kvorum.benchmarks.load.LoadPlan;
 import io.kvorum.benchmarks.load.ProcessCost;
 import io.kvorum.benchmarks.load.Progress;
 import io.kvorum.benchmarks.load.Workload;
+import io.kvorum.e2e.cluster.Cluster;
+import io.kvorum.e2e.cluster.ClusterMember;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -25,23 +25,23 @@ record RestartCase(String name, List<Workload> load, List<Bar> bars) implements 
   private static final Executor OWN_THREAD = task -> Thread.ofPlatform().daemon().start(task);
 
   @Override
-  public Map<Figure, Double> measure(MemberGroup group, Duration time)
+  public Map<Figure, Double> measure(Cluster cluster, Duration time)
       throws IOException, InterruptedException {
-    GroupMember member = group.member(0);
+    ClusterMember member = cluster.member(0);
     if (load.isEmpty()) {
       member.stop();
     } else {
       killUnderLoad(member, time);
     }
     long begun = System.nanoTime();
-    group.start(group.members());
+    cluster.start();
     double seconds = (System.nanoTime() - begun) / 1e9;
     Thread.sleep(SETTLING);
-    double resident = ProcessCost.of(member.running().pid()).residentBytes() / (double) (1 << 20);
+    double resident = ProcessCost.of(member.pid()).residentBytes() / (double) (1 << 20);
     return Map.of(Figure.SECONDS, seconds, Figure.RESIDENT, resident);
   }
 
-  private void killUnderLoad(GroupMember member, Duration time)
+  private void killUnderLoad(ClusterMember member, Duration time)
       throws IOException, InterruptedException {
     LoadPlan plan =
         LoadPlan.closed(List.of(member.endpoint()), 4, 16)

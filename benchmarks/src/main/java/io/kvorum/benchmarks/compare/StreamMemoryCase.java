@@ -1,12 +1,12 @@
 package io.kvorum.benchmarks.compare;
 
-import io.kvorum.benchmarks.cluster.GroupMember;
-import io.kvorum.benchmarks.cluster.MemberGroup;
 import io.kvorum.benchmarks.load.FanOutLoad;
 import io.kvorum.benchmarks.load.LoadGenerator;
 import io.kvorum.benchmarks.load.LoadPlan;
 import io.kvorum.benchmarks.load.ProcessCost;
 import io.kvorum.benchmarks.load.Progress;
+import io.kvorum.e2e.cluster.Cluster;
+import io.kvorum.e2e.cluster.ClusterMember;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -18,24 +18,24 @@ record StreamMemoryCase(String name, FanOutLoad one, FanOutLoad many, List<Bar> 
     implements Case {
 
   @Override
-  public Map<Figure, Double> measure(MemberGroup group, Duration time)
+  public Map<Figure, Double> measure(Cluster cluster, Duration time)
       throws IOException, InterruptedException {
-    GroupMember member = group.member(0);
+    ClusterMember member = cluster.member(0);
     member.stop();
-    group.start(group.members());
+    cluster.start();
     double before = residentAfter(member, one, time);
     double after = residentAfter(member, many, time);
     return Map.of(Figure.ADDED_MEMORY, after - before);
   }
 
-  private static double residentAfter(GroupMember member, FanOutLoad load, Duration time)
+  private static double residentAfter(ClusterMember member, FanOutLoad load, Duration time)
       throws IOException, InterruptedException {
     LoadPlan plan = LoadPlan.closed(List.of(member.endpoint()), 1, 1).lasting(Duration.ZERO, time);
     try (LoadGenerator generator = new LoadGenerator(plan, Progress.none())) {
       if (generator.run(load).total().operations() == 0) {
         throw new IOException("no event has come to " + load.watchers() + " watchers");
       }
-      return ProcessCost.of(member.running().pid()).residentBytes() / (double) (1 << 20);
+      return ProcessCost.of(member.pid()).residentBytes() / (double) (1 << 20);
     }
   }
 }

@@ -1,7 +1,7 @@
 package io.kvorum.benchmarks.compare;
 
-import io.kvorum.benchmarks.cluster.MemberGroup;
 import io.kvorum.benchmarks.load.LoadResult.Second;
+import io.kvorum.e2e.cluster.Cluster;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.EnumMap;
@@ -23,25 +23,25 @@ record UsersCase(LoadCase load) implements Case {
   }
 
   @Override
-  public List<Second> warm(MemberGroup group, Duration time)
+  public List<Second> warm(Cluster cluster, Duration time)
       throws IOException, InterruptedException {
     Duration half = time.dividedBy(2);
-    var _ = load.warm(group, half);
-    try (LoggedInUser user = new LoggedInUser(group.member(0))) {
-      return load.as(user.token()).warm(group, half);
+    var _ = load.warm(cluster, half);
+    try (LoggedInUser user = new LoggedInUser(cluster.member(0))) {
+      return load.as(user.token()).warm(cluster, half);
     }
   }
 
   @Override
-  public Map<Figure, Double> measure(MemberGroup group, Duration time)
+  public Map<Figure, Double> measure(Cluster cluster, Duration time)
       throws IOException, InterruptedException {
     Duration half = time.dividedBy(2);
-    double before = cpu(load.measure(group, half));
+    double before = cpu(load.measure(cluster, half));
     Map<Figure, Double> figures;
-    try (LoggedInUser user = new LoggedInUser(group.member(0))) {
-      figures = new EnumMap<>(load.as(user.token()).measure(group, time));
+    try (LoggedInUser user = new LoggedInUser(cluster.member(0))) {
+      figures = new EnumMap<>(load.as(user.token()).measure(cluster, time));
     }
-    double after = cpu(load.measure(group, half));
+    double after = cpu(load.measure(cluster, half));
     figures.put(Figure.ADDED_CPU, cpu(figures) - (before + after) / 2);
     return figures;
   }

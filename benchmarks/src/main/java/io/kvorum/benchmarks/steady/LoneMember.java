@@ -1,8 +1,6 @@
 package io.kvorum.benchmarks.steady;
 
 import io.kvorum.benchmarks.cluster.Chores;
-import io.kvorum.benchmarks.cluster.GroupMember;
-import io.kvorum.benchmarks.cluster.MemberGroup;
 import io.kvorum.benchmarks.load.BulkWriter;
 import io.kvorum.benchmarks.load.Keys;
 import io.kvorum.benchmarks.load.LoadGenerator;
@@ -13,7 +11,8 @@ import io.kvorum.benchmarks.load.PutLoad;
 import io.kvorum.benchmarks.load.Values;
 import io.kvorum.benchmarks.load.Workload;
 import io.kvorum.e2e.Directories;
-import io.kvorum.e2e.ServerKind;
+import io.kvorum.e2e.cluster.Cluster;
+import io.kvorum.e2e.cluster.ClusterMember;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -36,19 +35,18 @@ final class LoneMember implements AutoCloseable {
   private static final List<String> FLAGS = List.of("--quota-backend-bytes=68719476736");
 
   private final Path directory;
-  private final MemberGroup group;
+  private final Cluster cluster;
   private final double halfLoad; // puts per second
 
   LoneMember() throws IOException, InterruptedException {
     directory = Files.createTempDirectory("steady");
-    group = new MemberGroup(ServerKind.KVORUM, 1, directory, FLAGS);
-    group.start(group.members());
+    cluster = Cluster.builder(directory).size(1).flags(FLAGS).start();
     halfLoad =
         run(new PutLoad(FEW, VALUES), WARM_UP, Duration.ofSeconds(5)).operationsPerSecond() / 2;
   }
 
-  GroupMember member() {
-    return group.member(0);
+  ClusterMember member() {
+    return cluster.member(0);
   }
 
   /// Half of the puts per second that the member can do with 16 connections and 16 operations in
@@ -83,7 +81,7 @@ final class LoneMember implements AutoCloseable {
   private LoadPlan plan(Duration warmUp, Duration measured) throws IOException {
     return LoadPlan.closed(List.of(member().endpoint()), CONNECTIONS, IN_FLIGHT)
         .lasting(warmUp, measured)
-        .measuring(List.of(member().running().pid()));
+        .measuring(List.of(member().pid()));
   }
 
   private static LoadResult run(Workload load, LoadPlan plan)
@@ -99,7 +97,7 @@ final class LoneMember implements AutoCloseable {
 
   @Override
   public void close() throws IOException {
-    group.close();
+    cluster.close();
     Directories.delete(directory);
   }
 }

@@ -69,7 +69,7 @@ final class Sizes {
     return new At(
         micros(lone, new PutLoad(keys, LoneMember.VALUES)),
         micros(lone, new RangeLoad(keys, Shape.KEY, 1, false)),
-        heap(lone.member().running().pid()));
+        heap(lone.member().pid()));
   }
 
   private static double micros(LoneMember lone, Workload load)

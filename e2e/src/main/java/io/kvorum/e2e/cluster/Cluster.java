@@ -1,191 +1,251 @@
 package io.kvorum.e2e.cluster;
 
-import io.kvorum.e2e.Authority;
+import static io.kvorum.e2e.Polling.await;
+import static java.util.stream.Collectors.joining;
+
+import io.grpc.StatusRuntimeException;
 import io.kvorum.e2e.Ports;
-import io.kvorum.e2e.ServerKind;
-import io.kvorum.e2e.SmallDisk;
+import io.kvorum.e2e.cluster.ClusterBuilder.Transport;
+import io.kvorum.proto.etcd.Member;
+import io.kvorum.proto.etcd.MemberAddRequest;
+import io.kvorum.proto.etcd.MemberListRequest;
+import io.kvorum.proto.etcd.MemberRemoveRequest;
+import io.kvorum.proto.etcd.MoveLeaderRequest;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
-import java.util.OptionalInt;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.stream.Collectors;
-import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
-/// A new cluster whose members run as processes on this machine. Members reach each other through a
-/// [PeerNetwork]; clients reach them directly. Closing this object kills all members, and so does
-/// the end of this process.
+/// A cluster of Kvorum or etcd processes on the loopback interface.
+///
+/// ```java
+/// try (Cluster cluster = Cluster.start(directory)) {
+///   ClusterMember leader = cluster.leader();
+///   leader.kill();
+///   cluster.leader().kv().put(request);
+///   leader.restart();
+/// }
+/// ```
+///
+/// Use [#builder] for anything other than three plain Kvorum members. All members are killed when
+/// the cluster is closed, when it fails to start, and when the JVM exits.
 public final class Cluster implements AutoCloseable {
-  private final Settings settings;
-  private final List<Integer> peerPorts = new ArrayList<>();
+  private final ClusterBuilder config;
   private final List<ClusterMember> members = new CopyOnWriteArrayList<>();
-  private final PeerNetwork network;
-  private final AtomicBoolean isEnded = new AtomicBoolean();
-  private final Thread atExit = Thread.ofPlatform().name("cluster-exit").unstarted(this::end);
 
-  private Cluster(Settings settings) throws IOException {
-    this.settings = settings;
-    List<InetSocketAddress> addresses = new ArrayList<>();
-    for (int i = 0; i < settings.size(); i++) {
-      int port = Ports.free();
-      peerPorts.add(port);
-      addresses.add(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
-    }
-    network = new PeerNetwork(addresses, () -> members.stream().map(ClusterMember::pid).toList());
-  }
+  /// Every member ever created, including those that are not in the membership.
+  private final List<ClusterMember> created = new CopyOnWriteArrayList<>();
 
-  /// The settings of a cluster.
-  ///
-  /// @param size the number of members
-  /// @param directory gets a directory for each member, named `n1` and so on; its own name becomes
-  ///   the cluster token
-  /// @param diskMebibytes if present, each member keeps its data on a disk in memory of this size,
-  ///   which this process must have the right to mount
-  /// @param authority if present, members and clients use TLS and need certificates of this
-  ///   authority
-  /// @param compiler if present, the C compiler that builds [ProcessFaults] for the members
-  /// @param flags further flags for all members
-  public record Settings(
-      ServerKind kind,
-      int size,
-      Path directory,
-      OptionalInt diskMebibytes,
-      Optional<Path> compiler,
-      Optional<Authority> authority,
-      List<String> flags) {
-    public Settings {
-      flags = List.copyOf(flags);
-    }
+  private final Thread shutdownHook = new Thread(this::destroy, "close-cluster");
+  private @Nullable PeerNetwork network;
 
-    public static Settings of(ServerKind kind, int size, Path directory) {
-      return new Settings(
-          kind,
-          size,
-          directory,
-          OptionalInt.empty(),
-          Optional.empty(),
-          Optional.empty(),
-          List.of());
-    }
-
-    public Settings withFlags(String... flags) {
-      return new Settings(
-          kind, size, directory, diskMebibytes, compiler, authority, List.of(flags));
-    }
-  }
-
-  /// Starts all members, and returns when all of them are healthy.
-  public static Cluster start(Settings settings) throws IOException {
-    Cluster cluster = new Cluster(settings);
-    Runtime.getRuntime().addShutdownHook(cluster.atExit);
+  Cluster(ClusterBuilder config) throws IOException {
+    this.config = config;
+    Runtime.getRuntime().addShutdownHook(shutdownHook);
     try {
-      for (int i = 0; i < settings.size(); i++) {
-        cluster.members.add(cluster.member(i));
+      if (config.transport == Transport.PROXIED) {
+        createProxiedMembers();
+      } else {
+        for (int i = 0; i < config.size; i++) {
+          members.add(newMember(name(i)));
+        }
       }
-      for (ClusterMember member : cluster.members) {
+    } catch (IOException | RuntimeException e) {
+      close();
+      throw e;
+    }
+    if (!config.usesDiscovery) {
+      members.forEach(member -> member.addFlags(initialClusterFlag(members)));
+    }
+  }
+
+  /// Returns a builder for a cluster that keeps its files under `directory`.
+  public static ClusterBuilder builder(Path directory) {
+    return new ClusterBuilder(directory);
+  }
+
+  /// Starts three Kvorum members with a [stable leader][ClusterBuilder#stableLeader], and waits
+  /// until they are healthy.
+  public static Cluster start(Path directory, String... flags) throws IOException {
+    return builder(directory).stableLeader().flags(flags).start();
+  }
+
+  /// Starts every member that is not running, and waits until all are healthy. Closes the cluster
+  /// if that fails.
+  public Cluster start() throws IOException {
+    try {
+      for (ClusterMember member : members) {
         member.start();
       }
-      for (ClusterMember member : cluster.members) {
+      for (ClusterMember member : members) {
         member.awaitHealthy();
       }
-      return cluster;
-    } catch (IOException e) {
-      cluster.close();
+      return this;
+    } catch (IOException | RuntimeException e) {
+      close();
       throw e;
     }
   }
 
-  private ClusterMember member(int index) throws IOException {
-    Path directory = Files.createDirectories(settings.directory().resolve(name(index)));
-    Path disk = Files.createDirectories(directory.resolve("disk"));
-    ClusterMember.Place place =
-        new ClusterMember.Place(directory, mounted(disk), processFaults(directory, disk));
-    int clientPort = Ports.free();
-    String clientUrl = local(clientPort);
-    List<String> flags = new ArrayList<>();
-    flags.add("--name=" + name(index));
-    flags.add("--data-dir=" + disk.resolve("data"));
-    flags.add("--listen-client-urls=" + clientUrl);
-    flags.add("--advertise-client-urls=" + clientUrl);
-    flags.add("--listen-peer-urls=" + local(peerPorts.get(index)));
-    flags.add("--initial-advertise-peer-urls=" + peerUrl(index));
-    flags.add("--initial-cluster=" + founders());
-    flags.add("--initial-cluster-token=" + settings.directory().getFileName());
-    flags.add(ClusterMember.STATE_FLAG + "new");
-    if (settings.authority().isPresent()) {
-      Path certificates = directory.resolve("certificates");
-      flags.addAll(
-          settings.authority().get().issueTo(certificates, name(index), "127.0.0.1").flags());
-      flags.add("--listen-metrics-urls=http://127.0.0.1:" + Ports.free());
+  /// Shuts down all members gracefully, keeping their data.
+  public void stop() throws InterruptedException {
+    for (ClusterMember member : members) {
+      member.stop();
     }
-    flags.addAll(settings.flags());
-    return new ClusterMember(index, settings.kind(), place, peerUrl(index), clientPort, flags);
   }
 
-  private Optional<SmallDisk> mounted(Path directory) throws IOException {
-    return settings.diskMebibytes().isPresent()
-        ? Optional.of(SmallDisk.mount(directory, settings.diskMebibytes().getAsInt()))
-        : Optional.empty();
+  private static String name(int index) {
+    return "n" + (index + 1);
   }
 
-  private Optional<ProcessFaults> processFaults(Path directory, Path disk) throws IOException {
-    return settings.compiler().isPresent()
-        ? Optional.of(ProcessFaults.prepare(settings.compiler().get(), directory, disk))
-        : Optional.empty();
+  private void createProxiedMembers() throws IOException {
+    List<InetSocketAddress> addresses = new ArrayList<>();
+    for (int i = 0; i < config.size; i++) {
+      addresses.add(new InetSocketAddress(InetAddress.getLoopbackAddress(), Ports.free()));
+    }
+    network =
+        new PeerNetwork(addresses, () -> members.stream().map(ClusterMember::livePid).toList());
+    for (int i = 0; i < config.size; i++) {
+      ClusterMember member = newMember(name(i), config.url(network().port(i)));
+      member.addFlags("--listen-peer-urls=" + config.url(addresses.get(i).getPort()));
+      members.add(member);
+    }
   }
 
-  private String founders() {
-    return IntStream.range(0, settings.size())
-        .mapToObj(i -> name(i) + "=" + peerUrl(i))
-        .collect(Collectors.joining(","));
+  /// Creates a member with this cluster's settings, but neither starts it nor adds it to the
+  /// membership. It is closed with the cluster. Its peer traffic is never proxied.
+  public ClusterMember newMember(String name) throws IOException {
+    return newMember(
+        name,
+        config.transport == Transport.UNIX_SOCKETS
+            ? "unix://" + config.directory.resolve(name).resolve("peer.sock")
+            : config.url(Ports.free()));
   }
 
-  static String name(int member) {
-    return "n" + (member + 1);
+  private ClusterMember newMember(String name, String peerUrl) throws IOException {
+    ClusterMember member = new ClusterMember(config, name, peerUrl);
+    created.add(member);
+    return member;
   }
 
-  private String peerUrl(int member) {
-    return local(network.port(member));
+  /// Returns the `--initial-cluster` flag that lists the given members.
+  public static String initialClusterFlag(List<ClusterMember> members) {
+    return members.stream()
+        .map(member -> member.name() + "=" + member.peerUrl())
+        .collect(joining(",", "--initial-cluster=", ""));
   }
 
-  private String local(int port) {
-    return (settings.authority().isPresent() ? "https" : "http") + "://127.0.0.1:" + port;
-  }
-
+  /// The current members: the initial ones, named `n1`, `n2` and so on, then any that were added.
   public List<ClusterMember> members() {
     return List.copyOf(members);
   }
 
-  /// The client addresses of the members, in the order of the members.
+  public ClusterMember member(int index) {
+    return members.get(index);
+  }
+
+  /// The client addresses of [#members()], in the same order.
   public List<String> endpoints() {
     return members.stream().map(ClusterMember::endpoint).toList();
   }
 
+  /// The network between the members of a [proxied][ClusterBuilder#proxied] cluster.
   public PeerNetwork network() {
-    return network;
+    return Objects.requireNonNull(network, "the cluster is not proxied");
+  }
+
+  /// Waits until a member reports that it is the leader, and returns it.
+  public ClusterMember leader() {
+    return await("a leader").until(this::findLeader, Optional::isPresent).orElseThrow();
+  }
+
+  private Optional<ClusterMember> findLeader() {
+    return members.stream().filter(ClusterMember::respondsAsLeader).findFirst();
+  }
+
+  /// Waits for a leader, and returns all other members.
+  public List<ClusterMember> followers() {
+    ClusterMember leader = leader();
+    return members.stream().filter(member -> !member.equals(leader)).toList();
+  }
+
+  /// Makes `target` the leader. Retries, because a leader aborts the transfer if the target needs
+  /// more than an election timeout to catch up.
+  public void transferLeadership(ClusterMember target) {
+    MoveLeaderRequest request = MoveLeaderRequest.newBuilder().setTargetID(target.id()).build();
+    await(target.name() + " to become the leader")
+        .ignoreExceptionsInstanceOf(StatusRuntimeException.class)
+        .until(
+            () -> {
+              var _ = leader().maintenance().moveLeader(request);
+              return target.isLeader();
+            });
+  }
+
+  /// Adds a voting member and configures it to join, but does not start it.
+  public ClusterMember addMember(String name) throws IOException {
+    return add(newMember(name), MemberAddRequest.newBuilder());
+  }
+
+  /// Like [#addMember], for a learner.
+  public ClusterMember addLearner(String name) throws IOException {
+    return add(newMember(name), MemberAddRequest.newBuilder().setIsLearner(true));
+  }
+
+  private ClusterMember add(ClusterMember member, MemberAddRequest.Builder builder) {
+    MemberAddRequest request = builder.addPeerURLs(member.peerUrl()).build();
+    // The request is rejected until the members have been connected for a few seconds.
+    List<String> peerUrls =
+        await(member.name() + " to be added")
+            .ignoreExceptionsInstanceOf(StatusRuntimeException.class)
+            .until(() -> leader().cluster().memberAdd(request), Objects::nonNull)
+            .getMembersList()
+            .stream()
+            .flatMap(listed -> listed.getPeerURLsList().stream())
+            .toList();
+    members.add(member);
+    members.removeIf(known -> !peerUrls.contains(known.peerUrl()));
+    member.addFlags(initialClusterFlag(members), ClusterMember.JOIN_FLAG);
+    return member;
+  }
+
+  /// Removes a member from the membership, leaving its process and its data alone.
+  public void removeMember(ClusterMember member) {
+    ClusterMember leader = leader();
+    for (Member listed :
+        leader.cluster().memberList(MemberListRequest.getDefaultInstance()).getMembersList()) {
+      if (listed.getPeerURLsList().contains(member.peerUrl())) {
+        MemberRemoveRequest request =
+            MemberRemoveRequest.newBuilder().setID(listed.getID()).build();
+        var _ = leader.cluster().memberRemove(request);
+      }
+    }
+    members.remove(member);
   }
 
   @Override
   public void close() {
-    end();
     try {
-      boolean _ = Runtime.getRuntime().removeShutdownHook(atExit);
+      Runtime.getRuntime().removeShutdownHook(shutdownHook);
     } catch (IllegalStateException _) {
-      return; // this process is ending, and the hook closes the cluster
+      return; // The JVM is exiting, so the hook is already running.
     }
+    destroy();
   }
 
-  private void end() {
-    if (isEnded.compareAndSet(false, true)) {
-      members.forEach(ClusterMember::kill);
-      network.close();
-      members.forEach(ClusterMember::close);
+  private void destroy() {
+    try {
+      created.forEach(ClusterMember::close);
+    } finally {
+      if (network != null) {
+        network.close();
+      }
     }
   }
 }

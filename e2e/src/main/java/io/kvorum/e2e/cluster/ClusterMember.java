@@ -1,134 +1,210 @@
 package io.kvorum.e2e.cluster;
 
+import io.grpc.Channel;
+import io.grpc.Grpc;
+import io.grpc.InsecureChannelCredentials;
+import io.grpc.ManagedChannel;
+import io.grpc.StatusRuntimeException;
+import io.grpc.stub.AbstractStub;
 import io.kvorum.e2e.Directories;
-import io.kvorum.e2e.ServerKind;
+import io.kvorum.e2e.Ports;
 import io.kvorum.e2e.ServerProcess;
 import io.kvorum.e2e.SmallDisk;
+import io.kvorum.proto.etcd.ClusterGrpc;
+import io.kvorum.proto.etcd.KVGrpc;
+import io.kvorum.proto.etcd.MaintenanceGrpc;
+import io.kvorum.proto.etcd.StatusRequest;
+import io.kvorum.proto.etcd.StatusResponse;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// One member of a [Cluster], and its process if one runs. Only one thread at a time may start,
-/// stop or change it. Any thread may ask for its state.
+/// One member of a [Cluster]. Its name, ports, data and log file outlive its processes.
+///
+/// Only one thread at a time may start, stop or reconfigure a member. Any thread may query it.
 public final class ClusterMember implements AutoCloseable {
-  /// The files of a member.
-  ///
-  /// @param disk the file system mounted at `directory/disk`, if there is one
-  record Place(Path directory, Optional<SmallDisk> disk, Optional<ProcessFaults> processFaults) {}
+  static final String JOIN_FLAG = "--initial-cluster-state=existing";
 
-  private static final int POLL_MILLIS = 20;
-  static final String STATE_FLAG = "--initial-cluster-state=";
+  private static final Duration RPC_TIMEOUT = Duration.ofSeconds(60);
+  private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(2);
+  private static final Duration STOP_TIMEOUT = Duration.ofSeconds(60);
 
-  private final int index;
-  private final ServerKind kind;
-  private final Place place;
-  private final int clientPort;
+  private final String name;
+  private final Path directory;
   private final String peerUrl;
-  private List<String> flags;
-  private boolean isOut;
-  private volatile @Nullable ServerProcess process; // none before the first start
+  private final int clientPort = Ports.free();
+  private final int tlsPort = Ports.free();
+  private final String clientUrl;
+  private final ManagedChannel channel;
+  private final Optional<SmallDisk> disk;
+  private final Optional<ProcessFaults> processFaults;
+  private final List<String> flags = new ArrayList<>();
+
+  private List<String> command;
+  private volatile @Nullable ServerProcess process; // Null until the first start.
+  private boolean isDecommissioned;
   private boolean isClosed;
 
-  ClusterMember(
-      int index, ServerKind kind, Place place, String peerUrl, int clientPort, List<String> flags) {
-    this.index = index;
+  ClusterMember(ClusterBuilder config, String name, String peerUrl) throws IOException {
+    this.name = name;
     this.peerUrl = peerUrl;
-    this.kind = kind;
-    this.place = place;
-    this.clientPort = clientPort;
-    this.flags = List.copyOf(flags);
+    directory = config.directory.resolve(name);
+    clientUrl = config.url(clientPort);
+    command = config.serverCommand();
+    configure(config);
+
+    Path diskRoot = Files.createDirectories(directory.resolve("disk"));
+    processFaults =
+        config.compiler.isPresent()
+            ? Optional.of(ProcessFaults.prepare(config.compiler.get(), directory, diskRoot))
+            : Optional.empty();
+    disk =
+        config.diskMebibytes.isPresent()
+            ? Optional.of(SmallDisk.mount(diskRoot, config.diskMebibytes.getAsInt()))
+            : Optional.empty();
+    channel =
+        Grpc.newChannelBuilder(endpoint(), InsecureChannelCredentials.create())
+            .maxInboundMessageSize(Integer.MAX_VALUE)
+            .build();
   }
 
-  /// The number of the member, counted from 0.
-  public int index() {
-    return index;
+  private void configure(ClusterBuilder config) throws IOException {
+    String extraUrl = config.hasExtraTlsPort ? ",https://127.0.0.1:" + tlsPort : "";
+    addFlags(
+        "--name=" + name,
+        "--data-dir=" + dataDirectory(),
+        "--listen-client-urls=" + clientUrl + extraUrl,
+        "--advertise-client-urls=" + clientUrl,
+        "--listen-peer-urls=" + peerUrl,
+        "--initial-advertise-peer-urls=" + peerUrl);
+    if (config.usesTls) {
+      addFlags("--listen-metrics-urls=http://127.0.0.1:" + Ports.free());
+    }
+    if (config.ca.isPresent()) {
+      Path certificates = directory.resolve("certificates");
+      addFlags(config.ca.get().issueTo(certificates, name, "127.0.0.1").flags());
+    }
+    addFlags(config.flags);
   }
 
   public String name() {
-    return Cluster.name(index);
+    return name;
   }
 
-  /// The directory of the member. It contains the data in `disk/data`, and the output in
-  /// `server.log`.
+  /// The directory that holds all of this member's files.
   public Path directory() {
-    return place.directory();
+    return directory;
   }
 
-  /// The file with the output of all processes that this member has had.
-  public Path output() {
-    return place.directory().resolve("server.log");
+  public Path dataDirectory() {
+    return directory.resolve("disk").resolve("data");
   }
 
-  /// The peer URL that the member advertises to the others.
+  /// The combined output of all of this member's processes.
+  public Path logFile() {
+    return directory.resolve("server.log");
+  }
+
+  /// The advertised peer URL.
   public String peerUrl() {
     return peerUrl;
   }
 
-  /// The address `127.0.0.1:port` for clients.
+  public String clientUrl() {
+    return clientUrl;
+  }
+
+  public int clientPort() {
+    return clientPort;
+  }
+
+  /// The port that [ClusterBuilder#extraTlsPort] enables.
+  public int tlsPort() {
+    return tlsPort;
+  }
+
+  /// The client address, as `127.0.0.1:port`.
   public String endpoint() {
     return "127.0.0.1:" + clientPort;
   }
 
-  public boolean isRunning() {
-    ServerProcess current = process;
-    return current != null && current.isAlive();
+  /// Present if the cluster was built with [ClusterBuilder#diskMebibytes].
+  public Optional<SmallDisk> disk() {
+    return disk;
   }
 
-  OptionalLong pid() {
-    ServerProcess current = process;
-    return current != null && current.isAlive()
-        ? OptionalLong.of(current.pid())
-        : OptionalLong.empty();
+  /// Present if the cluster was built with [ClusterBuilder#processFaults].
+  public Optional<ProcessFaults> processFaults() {
+    return processFaults;
   }
 
-  /// Starts the process if none runs, and does not wait until it is healthy. Does nothing if this
-  /// object is closed, or while the member does not belong to the cluster.
-  public synchronized void start() throws IOException {
-    if (!isRunning() && !isClosed && !isOut) {
-      Map<String, String> environment =
-          place.processFaults().isPresent() ? place.processFaults().get().environment() : Map.of();
-      process = ServerProcess.spawn(kind, place.directory(), environment, clientPort, flags);
+  /// Adds flags for all future starts. If a flag is repeated, the last value wins.
+  public void addFlags(List<String> extraFlags) {
+    flags.addAll(extraFlags);
+  }
+
+  /// See [#addFlags(List)].
+  public void addFlags(String... extraFlags) {
+    addFlags(List.of(extraFlags));
+  }
+
+  /// Replaces the server command for all future starts, for example to upgrade the member.
+  public void setCommand(List<String> command) {
+    this.command = List.copyOf(command);
+  }
+
+  /// Starts the member without waiting until it is healthy. Does nothing if it is running,
+  /// decommissioned or closed.
+  ///
+  /// @param extraFlags flags for this start only
+  public synchronized void start(String... extraFlags) throws IOException {
+    if (isRunning() || isDecommissioned || isClosed) {
+      return;
     }
+    Map<String, String> environment =
+        processFaults.isPresent() ? processFaults.get().environment() : Map.of();
+    List<String> allFlags = Stream.concat(flags.stream(), Stream.of(extraFlags)).toList();
+    process = ServerProcess.spawn(command, directory, environment, clientPort, allFlags);
+    channel.resetConnectBackoff();
   }
 
-  /// Must be called after the member was removed from the cluster. Waits up to `limit` for its
-  /// process to end by itself, and then kills it. Deletes its data. The member cannot be started
-  /// before [#joinAgain].
-  public synchronized void leave(Duration limit) throws IOException, InterruptedException {
-    ServerProcess current = process;
-    long deadlineNanos = System.nanoTime() + limit.toNanos();
-    while (current != null && current.isAlive() && System.nanoTime() < deadlineNanos) {
-      TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
-    }
+  /// Kills the member if it is running, starts it, and waits until it is healthy.
+  ///
+  /// @param extraFlags flags for this start only
+  public void restart(String... extraFlags) throws IOException {
     kill();
-    process = null;
-    isOut = true;
-    Directories.delete(place.directory().resolve("disk").resolve("data"));
+    start(extraFlags);
+    awaitHealthy();
   }
 
-  /// Whether the member was removed from the cluster.
-  public synchronized boolean isOut() {
-    return isOut;
+  /// See [ServerProcess#awaitHealthy].
+  public void awaitHealthy() throws IOException {
+    ServerProcess current = process;
+    if (current == null) {
+      throw new IOException(name + " has not been started");
+    }
+    current.awaitHealthy();
+    channel.resetConnectBackoff();
   }
 
-  /// Must be called after the member was added to the cluster again. From then on it can be
-  /// started.
-  public synchronized void joinAgain() {
-    isOut = false;
-    flags =
-        flags.stream()
-            .map(flag -> flag.startsWith(STATE_FLAG) ? STATE_FLAG + "existing" : flag)
-            .toList();
+  /// Shuts the member down with SIGTERM, and kills it if it is still running after a minute.
+  public void stop() throws InterruptedException {
+    ServerProcess current = process;
+    if (current != null) {
+      boolean _ = current.terminate(STOP_TIMEOUT);
+    }
   }
 
-  /// Sends SIGKILL, and returns when the process has ended.
+  /// Kills the member if it is running, and waits for the process to exit.
   public void kill() {
     ServerProcess current = process;
     if (current != null) {
@@ -136,67 +212,148 @@ public final class ClusterMember implements AutoCloseable {
     }
   }
 
-  /// Sends SIGTERM, and SIGKILL if the process still runs after `limit`. Returns whether SIGTERM
-  /// was enough.
-  public boolean terminate(Duration limit) throws InterruptedException {
-    ServerProcess current = process;
-    return current == null || !current.isAlive() || current.terminate(limit);
+  /// Kills the member and deletes its data.
+  public void wipe() throws IOException {
+    kill();
+    Directories.delete(dataDirectory());
   }
 
-  /// Whether the process has ended although nobody asked it to.
-  public boolean hasEndedByItself() {
-    ServerProcess current = process;
-    return current != null && current.hasEndedByItself();
-  }
-
-  /// The separate disk with the member's data, if the cluster was started with such disks.
-  public Optional<SmallDisk> disk() {
-    return place.disk();
-  }
-
-  /// The faults that can be caused inside the member's process, if the cluster was started with
-  /// them.
-  public Optional<ProcessFaults> processFaults() {
-    return place.processFaults();
-  }
-
-  /// Sends SIGSTOP.
+  /// See [ServerProcess#pause].
   public void pause() throws IOException {
-    ServerProcess current = process;
-    if (current != null && current.isAlive()) {
-      current.pause();
+    if (isRunning()) {
+      process().pause();
     }
   }
 
-  /// Sends SIGCONT, which ends the effect of [#pause].
+  /// See [ServerProcess#resume].
   public void resume() throws IOException {
-    ServerProcess current = process;
-    if (current != null && current.isAlive()) {
-      current.resume();
+    if (isRunning()) {
+      process().resume();
     }
   }
 
-  /// Waits until the member is healthy, which means that it has a leader.
-  ///
-  /// @throws IOException if its process ends, or was never started
-  public void awaitHealthy() throws IOException {
+  /// Takes a member that has been removed from the membership out of service: gives it
+  /// `gracePeriod` to exit on its own, wipes it, and disables [#start] until [#recommission].
+  public synchronized void decommission(Duration gracePeriod)
+      throws IOException, InterruptedException {
+    long deadlineNanos = System.nanoTime() + gracePeriod.toNanos();
+    while (isRunning() && System.nanoTime() < deadlineNanos) {
+      Thread.sleep(20);
+    }
+    wipe();
+    isDecommissioned = true;
+  }
+
+  public synchronized boolean isDecommissioned() {
+    return isDecommissioned;
+  }
+
+  /// Lets a decommissioned member start and join again, once it is back in the membership.
+  public synchronized void recommission() {
+    isDecommissioned = false;
+    addFlags(JOIN_FLAG);
+  }
+
+  /// The most recently started process, which may have exited.
+  public ServerProcess process() {
     ServerProcess current = process;
     if (current == null) {
-      throw new IOException(name() + " was never started");
+      throw new IllegalStateException(name + " has not been started");
     }
-    current.awaitHealthy();
+    return current;
+  }
+
+  public boolean isRunning() {
+    return livePid().isPresent();
+  }
+
+  /// The process ID of a running member.
+  public long pid() throws IOException {
+    return livePid().orElseThrow(() -> new IOException(name + " is not running; see " + logFile()));
+  }
+
+  OptionalLong livePid() {
+    ServerProcess current = process;
+    return current != null && current.isAlive()
+        ? OptionalLong.of(current.pid())
+        : OptionalLong.empty();
+  }
+
+  /// Counts the lines of [#logFile()] that contain `text`.
+  public long countLogLines(String text) throws IOException {
+    try (Stream<String> lines = Files.lines(logFile())) {
+      return lines.filter(line -> line.contains(text)).count();
+    }
+  }
+
+  /// A plaintext, unauthenticated channel to the client port. The stubs below use it, wait for it
+  /// to connect, and have a one-minute deadline, so get a new stub for each call.
+  public Channel channel() {
+    return channel;
+  }
+
+  public KVGrpc.KVBlockingStub kv() {
+    return withDefaults(KVGrpc.newBlockingStub(channel));
+  }
+
+  public ClusterGrpc.ClusterBlockingStub cluster() {
+    return withDefaults(ClusterGrpc.newBlockingStub(channel));
+  }
+
+  public MaintenanceGrpc.MaintenanceBlockingStub maintenance() {
+    return withDefaults(MaintenanceGrpc.newBlockingStub(channel));
+  }
+
+  private static <S extends AbstractStub<S>> S withDefaults(S stub) {
+    return stub.withWaitForReady().withDeadlineAfter(RPC_TIMEOUT);
+  }
+
+  public StatusResponse status() {
+    return maintenance().status(StatusRequest.getDefaultInstance());
+  }
+
+  /// The member ID of a running member.
+  public long id() {
+    return status().getHeader().getMemberId();
+  }
+
+  public boolean isLeader() {
+    return isLeader(status());
+  }
+
+  private static boolean isLeader(StatusResponse status) {
+    return status.getLeader() == status.getHeader().getMemberId();
+  }
+
+  /// Like [#isLeader()], but returns false if the member is down or does not respond promptly.
+  boolean respondsAsLeader() {
+    try {
+      return isRunning()
+          && isLeader(
+              maintenance()
+                  .withDeadlineAfter(PROBE_TIMEOUT)
+                  .status(StatusRequest.getDefaultInstance()));
+    } catch (StatusRuntimeException _) {
+      return false;
+    }
   }
 
   @Override
   public synchronized void close() {
+    if (isClosed) {
+      return;
+    }
     isClosed = true;
-    kill();
+    channel.shutdownNow();
+    if (process != null) {
+      process().close();
+    }
     try {
-      if (place.disk().isPresent()) {
-        place.disk().get().close();
+      if (disk.isPresent()) {
+        disk.get().close();
       }
     } catch (IOException e) {
-      throw new UncheckedIOException("cannot unmount the disk of " + name(), e);
+      throw new UncheckedIOException("cannot unmount the disk of " + name, e);
     }
   }
 }

@@ -43,7 +43,7 @@ class BadDataDirectoryTest {
       String log = refusedStart();
 
       assertThat(log)
-          .startsWith("server ended with status 1:")
+          .startsWith("server exited with status 1:")
           .contains("data directory is in use by another process: cannot lock")
           .contains("member/LOCK");
       long _ = client.put("after", "2");
@@ -87,7 +87,7 @@ class BadDataDirectoryTest {
       bad.put();
       assertThat(refusedStart())
           .as(bad.toString())
-          .startsWith("server ended with status 1:")
+          .startsWith("server exited with status 1:")
           .contains(bad.text())
           .doesNotContain("Exception in thread");
       bad.remove();
@@ -104,13 +104,13 @@ class BadDataDirectoryTest {
 
     byte[] state = exchange(database, "state", record -> record.put(0, (byte) 2));
     assertThat(refusedStart())
-        .startsWith("server ended with status 1:")
+        .startsWith("server exited with status 1:")
         .contains("has format 2, this version reads formats up to 1");
     Files.delete(directory.resolve("server.log"));
     byte[] _ = exchange(database, "state", record -> record.put(0, state));
     byte[] members = exchange(database, "membership", record -> record.put(1, (byte) 2));
     assertThat(refusedStart())
-        .startsWith("server ended with status 1:")
+        .startsWith("server exited with status 1:")
         .contains("stored membership has format 2, this program knows 1");
     byte[] _ = exchange(database, "membership", record -> record.put(0, members));
 
@@ -122,7 +122,7 @@ class BadDataDirectoryTest {
     Path file = Files.writeString(directory.resolve("not-a-folder"), "text");
 
     assertThat(refusedStart("--wal-dir=" + file))
-        .startsWith("server ended with status 1:")
+        .startsWith("server exited with status 1:")
         .contains("not-a-folder is not a directory");
     assertThat(file).hasContent("text");
   }
@@ -223,7 +223,7 @@ class BadDataDirectoryTest {
         revision = client.put("key/" + i, "value " + i);
       }
       int _ = server.terminate();
-      Files.delete(server.output());
+      Files.delete(server.logFile());
       return revision;
     }
   }

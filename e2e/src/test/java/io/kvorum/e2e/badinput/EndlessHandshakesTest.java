@@ -25,7 +25,7 @@ class EndlessHandshakesTest {
     Authority authority = new Authority("authority");
     ChannelCredentials user = authority.issueTo(directory.resolve("user"), "user").credentials();
     try (ServerProcess server =
-            ServerProcess.encrypted(
+            ServerProcess.withTls(
                 directory,
                 authority.issueTo(directory.resolve("server"), "server", "127.0.0.1"),
                 List.of());

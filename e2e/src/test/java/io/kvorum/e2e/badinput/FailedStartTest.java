@@ -33,7 +33,7 @@ class FailedStartTest {
   @AfterAll
   static void stop() throws Exception {
     server.close();
-    OperatorWords.assertIn(server.output());
+    OperatorWords.assertIn(server.logFile());
   }
 
   /// Starts a server that must end with status 1, and returns the last line of its output.
@@ -50,8 +50,8 @@ class FailedStartTest {
     try (ServerProcess failing =
         ServerProcess.spawn(ServerKind.KVORUM, directory, Map.of(), 1, all)) {
       assertThat(failing.awaitExit(PATIENCE)).isEqualTo(1);
-      OperatorWords.assertIn(failing.output());
-      return Files.readAllLines(failing.output()).stream()
+      OperatorWords.assertIn(failing.logFile());
+      return Files.readAllLines(failing.logFile()).stream()
           .filter(line -> line.contains("\"level\":\"error\""))
           .reduce("", (_, last) -> last);
     }

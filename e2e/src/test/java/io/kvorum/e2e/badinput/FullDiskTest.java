@@ -91,7 +91,7 @@ class FullDiskTest {
       return writeUntilBroken(server, client, from);
     } catch (IOException refusal) {
       assertThat(refusal)
-          .hasMessageStartingWith("server ended with status " + STATUS_REFUSED + ":")
+          .hasMessageStartingWith("server exited with status " + STATUS_REFUSED + ":")
           .hasMessageContaining("No space left on device")
           .hasMessageNotContaining("Exception in thread");
       return from;
@@ -104,7 +104,7 @@ class FullDiskTest {
       throws Exception {
     int written = writeUntilRefused(client, from);
     assertThat(server.awaitExit(Duration.ofMinutes(2))).isEqualTo(STATUS_BROKEN_STORAGE);
-    assertThat(Files.readString(server.output()))
+    assertThat(Files.readString(server.logFile()))
         .contains("storage failed, the member stops")
         .contains("No space left on device");
     return written;

@@ -60,7 +60,7 @@ record FuzzedMember(ServerProcess server, ResponseHeader self, OrdinaryClient cl
       assertThat(System.nanoTime()).as("connections are closed").isLessThan(deadlineNanos);
       TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
     }
-    try (Stream<String> lines = Files.lines(server.output())) {
+    try (Stream<String> lines = Files.lines(server.logFile())) {
       assertThat(lines.filter(FuzzedMember::isUnexpected).limit(10))
           .as("seed %d", FuzzRun.SEED)
           .isEmpty();

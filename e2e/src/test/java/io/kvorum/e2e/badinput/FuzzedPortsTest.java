@@ -52,7 +52,7 @@ class FuzzedPortsTest {
       throws IOException {
     Path home = Files.createDirectory(directory.resolve("encrypted"));
     ServerProcess server =
-        ServerProcess.encrypted(
+        ServerProcess.withTls(
             home,
             FuzzedMember.SMALL_HEAP,
             authority.issueTo(home.resolve("own"), "server", "127.0.0.1"),

@@ -184,7 +184,7 @@ class FuzzedUsersTest {
       server =
           ServerProcess.kvorum(
               Files.createDirectory(home), "--bcrypt-cost=4", "--auth-token=" + tokens);
-      channel = NettyChannelBuilder.forTarget(server.endpoint()).usePlaintext().build();
+      channel = server.newChannel();
       hasSimpleTokens = tokens.equals("simple");
       AuthBlockingStub auth = AuthGrpc.newBlockingStub(channel);
       turnOn(auth);
@@ -294,7 +294,7 @@ class FuzzedUsersTest {
       assertThat(server.isAlive()).isTrue();
       List<String> secrets =
           Stream.concat(HIDDEN.stream(), Stream.of(tokenOfRoot, tokenOfStranger)).toList();
-      try (Stream<String> lines = Files.lines(server.output())) {
+      try (Stream<String> lines = Files.lines(server.logFile())) {
         assertThat(
                 lines.filter(
                     line ->

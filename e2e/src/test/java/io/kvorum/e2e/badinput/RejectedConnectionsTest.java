@@ -82,7 +82,7 @@ class RejectedConnectionsTest {
     CertificateFiles own = AUTHORITY.issueTo(directory.resolve("own"), "server", "127.0.0.1");
     own.revoke(AUTHORITY.revoke(REVOKED));
     server =
-        ServerProcess.encrypted(
+        ServerProcess.withTls(
             directory,
             own,
             List.of(Listener.GRPC.url("https"), Listener.WITHOUT_TLS.url("http")),
@@ -102,13 +102,13 @@ class RejectedConnectionsTest {
     if (server != null) {
       server.close();
       assertThat(rejections().map(found -> found.group(2))).doesNotHaveDuplicates();
-      OperatorWords.assertIn(server.output());
+      OperatorWords.assertIn(server.logFile());
     }
   }
 
   /// The lines of the log about rejected connections.
   private static Stream<MatchResult> rejections() throws IOException {
-    return REJECTED.matcher(Files.readString(server.output())).results();
+    return REJECTED.matcher(Files.readString(server.logFile())).results();
   }
 
   /// A connection that must be rejected.
@@ -278,7 +278,7 @@ class RejectedConnectionsTest {
       assertThat(System.nanoTime()).as("log line about %s", answer).isLessThan(deadlineNanos);
       TimeUnit.MILLISECONDS.sleep(10);
     }
-    return Files.readAllLines(server.output()).stream()
+    return Files.readAllLines(server.logFile()).stream()
         .filter(line -> line.contains('"' + address + '"'))
         .findFirst()
         .orElseThrow();

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
-import io.grpc.netty.NettyChannelBuilder;
 import io.kvorum.e2e.Ports;
 import io.kvorum.e2e.ServerKind;
 import io.kvorum.e2e.ServerProcess;
@@ -89,8 +88,7 @@ class LargeCommandsTest {
   private void run(String name, ServerKind kind, long lease, Consumer<ManagedChannel> command)
       throws Exception {
     try (ServerProcess server = start(kind)) {
-      ManagedChannel channel =
-          NettyChannelBuilder.forTarget(server.endpoint()).usePlaintext().build();
+      ManagedChannel channel = server.newChannel();
       grant(channel, LARGE_LEASE);
       grant(channel, KEPT_LEASE);
       load(channel, lease);

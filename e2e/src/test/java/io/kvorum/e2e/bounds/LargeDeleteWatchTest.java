@@ -3,7 +3,6 @@ package io.kvorum.e2e.bounds;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grpc.ManagedChannel;
-import io.grpc.netty.NettyChannelBuilder;
 import io.kvorum.e2e.ServerProcess;
 import io.kvorum.proto.etcd.DeleteRangeRequest;
 import io.kvorum.proto.etcd.KVGrpc;
@@ -33,7 +32,7 @@ class LargeDeleteWatchTest {
       long revision = deleteWhileWatched(server);
       server.kill();
 
-      try (ServerProcess restarted = server.again();
+      try (ServerProcess restarted = server.restart();
           EventCounter resumed = EventCounter.since(restarted, KEYS, revision)) {
         assertThat(resumed.allDeletedAt()).isEqualTo(revision);
         assertThat(restarted.isAlive()).isTrue();
@@ -45,8 +44,7 @@ class LargeDeleteWatchTest {
   /// need the answer to the delete: on a slow machine the request may time out, although it is
   /// carried out.
   private static long deleteWhileWatched(ServerProcess server) throws Exception {
-    ManagedChannel channel =
-        NettyChannelBuilder.forTarget(server.endpoint()).usePlaintext().build();
+    ManagedChannel channel = server.newChannel();
     KEYS.load(channel);
     List<EventCounter> readers = new ArrayList<>();
     try (EventCounter stuck = EventCounter.thatReadsNothing(server, KEYS)) {

@@ -3,7 +3,6 @@ package io.kvorum.e2e.bounds;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grpc.ManagedChannel;
-import io.grpc.netty.NettyChannelBuilder;
 import io.kvorum.e2e.ServerProcess;
 import io.kvorum.proto.etcd.KVGrpc;
 import io.kvorum.proto.etcd.RangeRequest;
@@ -35,7 +34,7 @@ class PageCostTest {
   @BeforeAll
   static void load() throws Exception {
     server = ServerProcess.kvorum(directory);
-    channel = NettyChannelBuilder.forTarget(server.endpoint()).usePlaintext().build();
+    channel = server.newChannel();
     MANY.load(channel);
     FEW.load(channel);
   }

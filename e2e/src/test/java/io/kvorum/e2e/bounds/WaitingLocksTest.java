@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
-import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.StreamObserver;
 import io.kvorum.e2e.ServerProcess;
 import io.kvorum.proto.etcd.DeleteRangeRequest;
@@ -44,8 +43,7 @@ class WaitingLocksTest {
   @Test
   void thousandsOfCalls_waiting_takeSomeKilobytesEachAndNoThread() throws Exception {
     try (ServerProcess server = ServerProcess.kvorum(directory)) {
-      ManagedChannel channel =
-          NettyChannelBuilder.forTarget(server.endpoint()).usePlaintext().build();
+      ManagedChannel channel = server.newChannel();
       KVBlockingStub kv = KVGrpc.newBlockingStub(channel);
       long lease =
           LeaseGrpc.newBlockingStub(channel)
@@ -76,8 +74,7 @@ class WaitingLocksTest {
               LockResponse.class,
               answer -> assertThat(answer.getKey().startsWith(name(77))).isTrue());
       channel.shutdownNow();
-      ManagedChannel later =
-          NettyChannelBuilder.forTarget(server.endpoint()).usePlaintext().build();
+      ManagedChannel later = server.newChannel();
       // The holders without number 77, and the lock that its successor has got.
       awaitKeys(KVGrpc.newBlockingStub(later), CALLS);
       later.shutdownNow();

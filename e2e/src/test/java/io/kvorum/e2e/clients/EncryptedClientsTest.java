@@ -37,7 +37,7 @@ class EncryptedClientsTest {
     user = authority.issueTo(directory.resolve("user"), "user");
     socketUrl = "unixs://" + directory.resolve("localhost"); // etcdctl expects this host's name
     server =
-        ServerProcess.encrypted(
+        ServerProcess.withTls(
             directory,
             authority.issueTo(directory.resolve("server"), "server", "127.0.0.1", "localhost"),
             List.of(socketUrl));
@@ -79,7 +79,7 @@ class EncryptedClientsTest {
             .output();
 
     assertThat(output).contains("looked like an HTTP/1.1 header");
-    try (Stream<String> lines = Files.lines(server.output())) {
+    try (Stream<String> lines = Files.lines(server.logFile())) {
       assertThat(lines.filter(line -> line.contains("the client speaks plain text")).count())
           .isBetween(1L, MOST_ATTEMPTS);
     }

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.kvorum.e2e.EtcdPrograms;
-import io.kvorum.e2e.ServerProcess;
+import io.kvorum.e2e.Processes;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -33,7 +33,7 @@ record ExternalProgram(List<String> command, Path directory, Map<String, String>
 
   /// Finds the program `name`. If it is missing, skips the test and says what to install.
   static ExternalProgram required(String name, String remedy, Path directory) {
-    var found = ServerProcess.program(name);
+    var found = Processes.find(name);
     assumeTrue(found.isPresent(), "needs " + name + ": " + remedy);
     return of(found.orElseThrow(), directory);
   }

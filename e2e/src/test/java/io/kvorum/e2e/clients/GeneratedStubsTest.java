@@ -27,7 +27,7 @@ class GeneratedStubsTest {
   static void start() throws IOException {
     plain = ServerProcess.kvorum(Files.createDirectory(servers.resolve("plain")));
     encrypted =
-        ServerProcess.encrypted(
+        ServerProcess.withTls(
             Files.createDirectory(servers.resolve("encrypted")),
             AUTHORITY.issueTo(servers.resolve("certificates"), "server", "127.0.0.1"),
             List.of());

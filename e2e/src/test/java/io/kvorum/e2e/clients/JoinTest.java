@@ -92,11 +92,11 @@ class JoinTest {
     ServerProcess third = start("n2", "--join=http://" + first.endpoint());
     awaitMembers(first, members -> members.size() > 1);
     third.kill();
-    servers.add(third.again());
+    servers.add(third.restart());
     awaitMembers(first, voters(3));
 
     second.kill();
-    ServerProcess restarted = second.again();
+    ServerProcess restarted = second.restart();
     servers.add(restarted);
     awaitMembers(restarted, voters(3));
     try (Client client = Client.of(restarted.endpoint())) {

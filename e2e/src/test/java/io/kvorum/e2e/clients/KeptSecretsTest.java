@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.StatusRuntimeException;
-import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.MetadataUtils;
 import io.kvorum.e2e.ServerProcess;
 import io.kvorum.proto.etcd.AuthEnableRequest;
@@ -75,8 +74,7 @@ class KeptSecretsTest {
             "--warning-unary-request-duration=1ns",
             "--bcrypt-cost=4",
             "--auth-token=" + tokens)) {
-      ManagedChannel channel =
-          NettyChannelBuilder.forTarget(server.endpoint()).usePlaintext().build();
+      ManagedChannel channel = server.newChannel();
       try {
         return use(AuthGrpc.newBlockingStub(channel));
       } finally {

@@ -196,7 +196,7 @@ class KvorumClientTest {
     }
 
     server.kill();
-    server = server.again();
+    server = server.restart();
 
     for (CompletableFuture<?> put : underWay) {
       Throwable failure = put.handle((answer, error) -> error).get(WAIT_SECONDS, TimeUnit.SECONDS);
@@ -284,7 +284,7 @@ class KvorumClientTest {
     awaitRenewals(keepAlive, 1);
 
     server.kill();
-    server = server.again();
+    server = server.restart();
 
     awaitRenewals(keepAlive, 2);
     assertThat(client.lease().timeToLiveWithKeys(id).get().getKeysList())

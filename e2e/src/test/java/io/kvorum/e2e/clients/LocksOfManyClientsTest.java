@@ -3,8 +3,6 @@ package io.kvorum.e2e.clients;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import io.grpc.Grpc;
-import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
 import io.kvorum.client.Client;
 import io.kvorum.client.Get;
@@ -80,8 +78,7 @@ class LocksOfManyClientsTest {
     awaitWaiting("shared", 2);
     Process third = etcdctl.startReadable(List.of("lock", "shared", "echo", "third"));
     awaitWaiting("shared", 3);
-    ManagedChannel channel =
-        Grpc.newChannelBuilder(server.endpoint(), InsecureChannelCredentials.create()).build();
+    ManagedChannel channel = server.newChannel();
     LockGrpc.LockBlockingStub locks = LockGrpc.newBlockingStub(channel);
     CompletableFuture<LockResponse> fourth =
         CompletableFuture.supplyAsync(

@@ -95,7 +95,7 @@ class MirrorTest {
       load.awaitMore(5000);
       second.awaitFollowing(); // a mirror that has never reached its destination gives up
       copy.kill();
-      copy = copy.again();
+      copy = copy.restart();
       load.awaitMore(3000);
       toSource.refuse();
       toSource.reset();
@@ -233,7 +233,7 @@ class MirrorTest {
     String plain = "http://127.0.0.1:" + Ports.free();
     Path own = Files.createDirectory(directory.resolve("secured"));
     try (ServerProcess secured =
-            ServerProcess.encrypted(own, files, List.of(plain), "--bcrypt-cost=4");
+            ServerProcess.withTls(own, files, List.of(plain), "--bcrypt-cost=4");
         Client writer =
             Client.builder(plain).credentials("root", "secret").sendSecretsUnencrypted().build()) {
       ExternalProgram ctl = ExternalProgram.kvorumCtl(directory).with("ETCDCTL_ENDPOINTS", plain);
@@ -337,7 +337,7 @@ class MirrorTest {
         Files.copy(path, older.resolve(data.relativize(path)));
       }
     }
-    source = source.again();
+    source = source.restart();
   }
 
   private void restoreSource() throws Exception {
@@ -345,7 +345,7 @@ class MirrorTest {
     source.kill();
     Files.move(data, directory.resolve("newer"));
     Files.move(directory.resolve("older"), data);
-    source = source.again();
+    source = source.restart();
   }
 
   @Test

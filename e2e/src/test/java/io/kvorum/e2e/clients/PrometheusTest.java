@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
-import io.grpc.netty.NettyChannelBuilder;
 import io.kvorum.e2e.ServerProcess;
 import io.kvorum.proto.etcd.DefragmentRequest;
 import io.kvorum.proto.etcd.HashKVRequest;
@@ -14,10 +13,6 @@ import io.kvorum.proto.etcd.LeaseGrpc;
 import io.kvorum.proto.etcd.MaintenanceGrpc;
 import io.kvorum.proto.etcd.PutRequest;
 import io.kvorum.proto.etcd.RangeRequest;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -32,8 +27,8 @@ class PrometheusTest {
     try (ServerProcess server = ServerProcess.kvorum(directory, "--metrics=extensive")) {
       use(server);
 
-      String text = scrape(server);
-      String second = scrape(server);
+      String text = server.get("/metrics");
+      String second = server.get("/metrics");
 
       assertThat(text.lines())
           .contains(
@@ -52,8 +47,7 @@ class PrometheusTest {
   }
 
   private static void use(ServerProcess server) {
-    ManagedChannel channel =
-        NettyChannelBuilder.forTarget(server.endpoint()).usePlaintext().build();
+    ManagedChannel channel = server.newChannel();
     var kv = KVGrpc.newBlockingStub(channel);
     var maintenance = MaintenanceGrpc.newBlockingStub(channel);
     for (String key : new String[] {"a", "b", "c"}) {
@@ -66,13 +60,5 @@ class PrometheusTest {
     var _ = maintenance.hashKV(HashKVRequest.getDefaultInstance());
     var _ = maintenance.defragment(DefragmentRequest.getDefaultInstance());
     channel.shutdownNow();
-  }
-
-  private static String scrape(ServerProcess server) throws Exception {
-    try (HttpClient http = HttpClient.newHttpClient()) {
-      URI uri = URI.create("http://" + server.endpoint() + "/metrics");
-      return http.send(HttpRequest.newBuilder(uri).build(), HttpResponse.BodyHandlers.ofString())
-          .body();
-    }
   }
 }

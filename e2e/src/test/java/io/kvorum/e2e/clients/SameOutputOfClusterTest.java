@@ -2,10 +2,8 @@ package io.kvorum.e2e.clients;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.e2e.ServerKind;
 import io.kvorum.e2e.clients.ExternalProgram.Printed;
 import io.kvorum.e2e.cluster.Cluster;
-import io.kvorum.e2e.cluster.PlainCluster;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -37,10 +35,7 @@ class SameOutputOfClusterTest {
   void start() throws Exception {
     etcdctl = ControlProgram.ETCDCTL.in(directory);
     kvorumCtl = ControlProgram.KVORUM_CTL.in(directory);
-    cluster =
-        Cluster.start(
-            Cluster.Settings.of(ServerKind.KVORUM, SIZE, directory)
-                .withFlags(PlainCluster.LONG_ELECTION_TIMEOUT));
+    cluster = Cluster.builder(directory).size(SIZE).stableLeader().start();
   }
 
   @AfterEach

@@ -4,8 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
-import io.grpc.Grpc;
-import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
@@ -85,8 +83,7 @@ class StatedFeaturesTest {
     Map<String, String> found = new TreeMap<>();
 
     try (ServerProcess server = ServerProcess.kvorum(directory)) {
-      ManagedChannel channel =
-          Grpc.newChannelBuilder(server.endpoint(), InsecureChannelCredentials.create()).build();
+      ManagedChannel channel = server.newChannel();
       for (ServiceDescriptor service : API) {
         for (MethodDescriptor<?, ?> method : service.getMethods()) {
           String name = method.getFullMethodName();

@@ -3,11 +3,7 @@ package io.kvorum.e2e.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.client.Client;
-import io.kvorum.e2e.ServerKind;
-import io.kvorum.e2e.cluster.PlainCluster.Member;
-import io.kvorum.e2e.cluster.PlainCluster.Place;
 import java.nio.file.Path;
-import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -18,25 +14,25 @@ class AutoTlsTest {
   @Test
   void membersWithAutoTls_talkToEachOther_andToClientsThatTrustTheirCertificates()
       throws Exception {
-    List<Place> places =
-        List.of(
-            Place.of(directory, "n0", "https"),
-            Place.of(directory, "n1", "https"),
-            Place.of(directory, "n2", "https"));
-    try (PlainCluster cluster =
-        PlainCluster.start(
-            ServerKind.KVORUM.command(),
-            places,
-            _ -> new String[] {"--auto-tls", "--peer-auto-tls"})) {
-      for (Member member : cluster.members()) {
+    try (Cluster cluster =
+        Cluster.builder(directory)
+            .stableLeader()
+            .tls()
+            .flags("--auto-tls", "--peer-auto-tls")
+            .start()) {
+      for (ClusterMember member : cluster.members()) {
         try (Client client =
-            Client.builder(member.place().clientUrl())
+            Client.builder(member.clientUrl())
                 .trustedAuthorities(
-                    member.place().data().resolve("fixtures").resolve("client").resolve("cert.pem"))
+                    member
+                        .dataDirectory()
+                        .resolve("fixtures")
+                        .resolve("client")
+                        .resolve("cert.pem"))
                 .build()) {
-          client.kv().put(member.place().name(), "written").join();
+          client.kv().put(member.name(), "written").join();
 
-          assertThat(client.kv().get(places.getFirst().name()).join().getCount()).isOne();
+          assertThat(client.kv().get(cluster.member(0).name()).join().getCount()).isOne();
         }
       }
     }

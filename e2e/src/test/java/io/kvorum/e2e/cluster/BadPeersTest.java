@@ -1,16 +1,13 @@
 package io.kvorum.e2e.cluster;
 
+import static io.kvorum.e2e.cluster.Cluster.initialClusterFlag;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import io.grpc.StatusRuntimeException;
 import io.kvorum.client.Client;
+import io.kvorum.e2e.Directories;
 import io.kvorum.e2e.OperatorWords;
-import io.kvorum.e2e.ServerProcess;
-import io.kvorum.e2e.cluster.PlainCluster.Member;
-import io.kvorum.e2e.cluster.PlainCluster.Place;
-import io.kvorum.proto.etcd.MemberAddRequest;
-import io.kvorum.proto.etcd.MemberRemoveRequest;
+import io.kvorum.e2e.Polling;
 import io.kvorum.proto.etcd.StatusResponse;
 import io.kvorum.raft.proto.Handshake;
 import io.kvorum.raft.proto.HandshakeReply;
@@ -27,7 +24,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -44,33 +40,32 @@ class BadPeersTest {
   private static final String NEITHER = "neither a handshake nor an HTTP request";
 
   @TempDir private static Path directory;
-  private static PlainCluster cluster;
+  private static Cluster cluster;
 
-  @TempDir private Path elsewhere;
   private List<StatusResponse> before;
 
   @BeforeAll
   static void start() throws IOException {
-    cluster = PlainCluster.start(directory, "--strict-reconfig-check=false");
+    cluster = Cluster.start(directory, "--strict-reconfig-check=false");
   }
 
   @AfterAll
   static void stop() throws IOException {
     cluster.close();
-    for (Member member : cluster.members()) {
-      OperatorWords.assertIn(member.place().output());
+    for (ClusterMember member : cluster.members()) {
+      OperatorWords.assertIn(member.logFile());
     }
   }
 
   @BeforeEach
   void noteLeaders() {
-    before = cluster.members().stream().map(Member::status).toList();
+    before = cluster.members().stream().map(ClusterMember::status).toList();
   }
 
   @AfterEach
   void nothingHasChanged() {
     for (int i = 0; i < before.size(); i++) {
-      Member member = cluster.members().get(i);
+      ClusterMember member = cluster.member(i);
       try (Client client = Client.of(member.endpoint())) {
         client.kv().put("key", "at " + i).join();
         assertThat(client.kv().get("key").join().getKvs(0).getValue().toStringUtf8())
@@ -84,24 +79,23 @@ class BadPeersTest {
 
   @Test
   void memberOfAnotherCluster_isToldSo_andNeverReady() throws Exception {
-    Log ours = Log.of(cluster.members().getFirst().place());
-    Place stranger = Place.of(elsewhere, "stranger");
+    Log ours = Log.of(cluster.member(0));
 
-    try (ServerProcess process =
-        stranger.spawn(
-            stranger.entry() + "," + cluster.members().getFirst().place().entry(),
-            "--initial-cluster-token=another")) {
+    try (ClusterMember stranger = cluster.newMember("stranger")) {
+      stranger.start(
+          initialClusterFlag(List.of(stranger, cluster.member(0))),
+          "--initial-cluster-token=another");
       ours.await("refused peer connection", "wrong cluster");
       Log.of(stranger).fromStart().await("cannot connect to peer", "it belongs to the cluster");
-      assertThat(process.isAlive()).isTrue();
-      assertThat(stranger.output()).content().doesNotContain("ready to serve client requests");
+      assertThat(stranger.isRunning()).isTrue();
+      assertThat(stranger.logFile()).content().doesNotContain("ready to serve client requests");
     }
   }
 
   @Test
   void unknownProtocolVersion_isRefusedWithAVerdict() throws Exception {
-    Log log = Log.of(cluster.members().getFirst().place());
-    try (RawPeer peer = RawPeer.dial(cluster.members().getFirst())) {
+    Log log = Log.of(cluster.member(0));
+    try (RawPeer peer = RawPeer.dial(cluster.member(0))) {
       HandshakeReply reply = peer.greet(handshake().setProtocolVersion(0).build());
 
       assertThat(reply.getVerdict()).isEqualTo(HandshakeReply.Verdict.UNSUPPORTED_VERSION);
@@ -112,9 +106,9 @@ class BadPeersTest {
 
   @Test
   void knownMemberWithAnotherStore_isRefusedWithAVerdict() throws Exception {
-    Log log = Log.of(cluster.members().getFirst().place());
-    long known = cluster.members().get(1).status().getHeader().getMemberId();
-    try (RawPeer peer = RawPeer.dial(cluster.members().getFirst())) {
+    Log log = Log.of(cluster.member(0));
+    long known = cluster.member(1).id();
+    try (RawPeer peer = RawPeer.dial(cluster.member(0))) {
       HandshakeReply reply = peer.greet(handshake().setMemberId(known).build());
 
       assertThat(reply.getVerdict()).isEqualTo(HandshakeReply.Verdict.STORE_REPLACED);
@@ -151,137 +145,101 @@ class BadPeersTest {
 
   @Test
   void copyOfARunningMembersData_doesNotStart() throws Exception {
-    for (Member original : List.of(cluster.leader(), cluster.followers().getFirst())) {
-      Place copy = Place.of(elsewhere, "copy-of-" + original.place().name());
-      copyTree(original.place().data(), copy.data());
+    for (ClusterMember original : List.of(cluster.leader(), cluster.followers().getFirst())) {
+      ClusterMember copy = cluster.newMember("copy-of-" + original.name());
+      Directories.copy(original.dataDirectory(), copy.dataDirectory());
 
-      assertRefusedStart(
-          copy,
-          copy.spawn(cluster.founders()),
-          "is running already at " + original.place().peerUrl());
+      copy.start(initialClusterFlag(cluster.members()));
+
+      assertRefusedStart(copy, "is running already at " + original.peerUrl());
     }
   }
 
   @Test
   void wipedMember_isNotTakenForItself() throws Exception {
-    Member member = cluster.followers().getFirst();
-    member.process().kill();
+    ClusterMember member = cluster.followers().getFirst();
+    member.kill();
     try {
       for (String state : List.of("new", "existing")) {
-        Place wiped =
-            new Place(
-                member.place().name(),
-                Files.createDirectory(elsewhere.resolve(state)),
-                member.place().peerUrl(),
-                member.place().clientPort());
-        assertRefusedStart(
-            wiped,
-            wiped.spawn(cluster.founders(), "--initial-cluster-state=" + state),
-            "has already been bootstrapped");
+        ClusterMember wiped = cluster.newMember("wiped-" + state);
+        wiped.start(
+            "--name=" + member.name(),
+            "--listen-peer-urls=" + member.peerUrl(),
+            "--initial-advertise-peer-urls=" + member.peerUrl(),
+            initialClusterFlag(cluster.members()),
+            "--initial-cluster-state=" + state);
+        assertRefusedStart(wiped, "has already been bootstrapped");
       }
     } finally {
-      member.startAgain();
+      member.restart();
     }
   }
 
   @Test
   void removedMember_comingBack_isToldSo_andEnds() throws Exception {
-    Member leader = cluster.leader();
-    Place place = Place.of(elsewhere, "n9");
-    long id = addLearner(leader, place);
-    try (ServerProcess process =
-        place.spawn(cluster.founders() + "," + place.entry(), "--initial-cluster-state=existing")) {
-      process.awaitHealthy();
-      process.kill();
-      var _ = leader.cluster().memberRemove(MemberRemoveRequest.newBuilder().setID(id).build());
-      Log ours = Log.of(leader.place());
+    ClusterMember leader = cluster.leader();
+    try (ClusterMember learner = cluster.addLearner("n9")) {
+      learner.start();
+      learner.awaitHealthy();
+      learner.kill();
+      cluster.removeMember(learner);
+      Log ours = Log.of(leader);
 
-      try (ServerProcess back = process.spawnedAgain()) {
-        assertThat(back.awaitExit(PATIENCE)).isZero();
-        Log.of(place).fromStart().await("the member has been permanently removed from the cluster");
-        ours.await("refused peer connection", "removed");
-      }
+      learner.start();
+
+      assertThat(learner.process().awaitExit(PATIENCE)).isZero();
+      Log.of(learner).fromStart().await("the member has been permanently removed from the cluster");
+      ours.await("refused peer connection", "removed");
     }
   }
 
   @Test
   void memberOfAnOlderVersion_doesNotJoin() throws Exception {
-    Member leader = cluster.leader();
-    Place place = Place.of(elsewhere, "older");
-    long id = addLearner(leader, place);
+    ClusterMember older = cluster.addLearner("older");
     try {
-      assertRefusedStart(
-          place,
-          place.spawn(
-              cluster.founders() + "," + place.entry(),
-              "--initial-cluster-state=existing",
-              "--kvorum-etcd-version=3.6.9"),
-          "incompatible with current running cluster");
+      older.start("--kvorum-etcd-version=3.6.9");
+      assertRefusedStart(older, "incompatible with current running cluster");
     } finally {
-      var _ = leader.cluster().memberRemove(MemberRemoveRequest.newBuilder().setID(id).build());
+      cluster.removeMember(older);
     }
   }
 
   @Test
   void initialClusterThatDoesNotFit_isRefusedAtStart() throws Exception {
-    Place place = Place.of(elsewhere, "x");
-    Place other = Place.of(elsewhere, "y");
-    Place third = Place.of(elsewhere, "z");
-    Place fourth = Place.of(elsewhere, "w");
-    try (ServerProcess unnamed = place.spawn(other.entry());
-        ServerProcess unlike =
-            other.spawn(other.entry(), "--initial-advertise-peer-urls=" + place.peerUrl());
-        ServerProcess uncounted =
-            third.spawn(
-                cluster.founders() + "," + third.entry(), "--initial-cluster-state=existing");
-        ServerProcess unheard =
-            fourth.spawn(
-                fourth.entry() + "," + other.entry(), "--initial-cluster-state=existing")) {
-      assertRefusedStart(
-          place,
-          unnamed,
-          "couldn't find local name \\\"x\\\" in the initial cluster configuration");
-      assertRefusedStart(
-          other,
-          unlike,
-          "--initial-cluster has "
-              + other.entry()
-              + " but missing from --initial-advertise-peer-urls="
-              + place.peerUrl());
-      assertRefusedStart(third, uncounted, "error validating peerURLs", "member count is unequal");
-      assertRefusedStart(
-          fourth,
-          unheard,
-          "cannot fetch cluster info from peer urls: could not retrieve cluster information from"
-              + " the given URLs");
-    }
+    ClusterMember unnamed = cluster.newMember("x");
+    ClusterMember mismatched = cluster.newMember("y");
+    ClusterMember notAdded = cluster.newMember("z");
+    ClusterMember isolated = cluster.newMember("w");
+    List<ClusterMember> withNotAdded = new ArrayList<>(cluster.members());
+    withNotAdded.add(notAdded);
+
+    unnamed.start(initialClusterFlag(List.of(mismatched)));
+    mismatched.start(
+        initialClusterFlag(List.of(mismatched)),
+        "--initial-advertise-peer-urls=" + unnamed.peerUrl());
+    notAdded.start(initialClusterFlag(withNotAdded), "--initial-cluster-state=existing");
+    isolated.start(
+        initialClusterFlag(List.of(isolated, mismatched)), "--initial-cluster-state=existing");
+
+    assertRefusedStart(
+        unnamed, "couldn't find local name \\\"x\\\" in the initial cluster configuration");
+    assertRefusedStart(
+        mismatched,
+        "--initial-cluster has y=%s but missing from --initial-advertise-peer-urls=%s"
+            .formatted(mismatched.peerUrl(), unnamed.peerUrl()));
+    assertRefusedStart(notAdded, "error validating peerURLs", "member count is unequal");
+    assertRefusedStart(
+        isolated,
+        "cannot fetch cluster info from peer urls: could not retrieve cluster information from"
+            + " the given URLs");
   }
 
-  /// Adds a learner. Repeats the request, because it is refused until the members have been
-  /// connected for some seconds.
-  private static long addLearner(Member leader, Place place) throws InterruptedException {
-    MemberAddRequest request =
-        MemberAddRequest.newBuilder().addPeerURLs(place.peerUrl()).setIsLearner(true).build();
-    long deadlineNanos = System.nanoTime() + PATIENCE.toNanos();
-    while (true) {
-      try {
-        return leader.cluster().memberAdd(request).getMember().getID();
-      } catch (StatusRuntimeException e) {
-        if (System.nanoTime() > deadlineNanos) {
-          throw e;
-        }
-        TimeUnit.MILLISECONDS.sleep(100);
-      }
-    }
-  }
-
-  private static void assertRefusedStart(Place place, ServerProcess process, String... texts)
-      throws Exception {
-    try (process) {
-      assertThat(process.awaitExit(PATIENCE)).isEqualTo(1);
+  private static void assertRefusedStart(ClusterMember member, String... texts) throws Exception {
+    try (member) {
+      assertThat(member.process().awaitExit(PATIENCE)).isEqualTo(1);
       List<String> all = new ArrayList<>(List.of("failed to start"));
       all.addAll(List.of(texts));
-      Log.of(place).fromStart().await(all.toArray(String[]::new));
+      Log.of(member).fromStart().await(all.toArray(String[]::new));
     }
   }
 
@@ -291,8 +249,8 @@ class BadPeersTest {
 
   /// Sends something to every member. Each must close the connection and log the reason.
   private static void assertRefused(String reason, Speech speech) throws Exception {
-    for (Member member : cluster.members()) {
-      Log log = Log.of(member.place());
+    for (ClusterMember member : cluster.members()) {
+      Log log = Log.of(member);
       try (RawPeer peer = RawPeer.dial(member)) {
         speech.speak(peer);
         peer.awaitClosed();
@@ -306,25 +264,17 @@ class BadPeersTest {
   private static Handshake.Builder handshake() {
     return Handshake.newBuilder()
         .setProtocolVersion(1)
-        .setClusterId(cluster.members().getFirst().status().getHeader().getClusterId())
+        .setClusterId(cluster.member(0).status().getHeader().getClusterId())
         .setMemberId(0xbad)
         .setStoreUuid(ByteString.copyFromUtf8("16 bytes of uuid"))
         .setBootEpoch(1);
   }
 
-  private static void copyTree(Path from, Path to) throws IOException {
-    try (Stream<Path> files = Files.walk(from)) {
-      for (Path file : files.toList()) {
-        Files.copy(file, to.resolve(from.relativize(file).toString()));
-      }
-    }
-  }
-
   /// A connection to a peer port.
   private record RawPeer(Socket socket, DataOutputStream out, DataInputStream in)
       implements AutoCloseable {
-    static RawPeer dial(Member member) throws IOException {
-      int port = URI.create(member.place().peerUrl()).getPort();
+    static RawPeer dial(ClusterMember member) throws IOException {
+      int port = URI.create(member.peerUrl()).getPort();
       Socket socket = new Socket(InetAddress.getLoopbackAddress(), port);
       socket.setSoTimeout((int) PATIENCE.toMillis());
       return new RawPeer(
@@ -369,8 +319,9 @@ class BadPeersTest {
 
   /// The part of a server's log that follows a certain moment.
   private record Log(Path file, long offset) {
-    static Log of(Place place) throws IOException {
-      return new Log(place.output(), Files.exists(place.output()) ? Files.size(place.output()) : 0);
+    static Log of(ClusterMember member) throws IOException {
+      Path file = member.logFile();
+      return new Log(file, Files.exists(file) ? Files.size(file) : 0);
     }
 
     Log fromStart() {
@@ -378,14 +329,11 @@ class BadPeersTest {
     }
 
     /// Waits for a line that contains all of the texts.
-    void await(String... texts) throws IOException, InterruptedException {
-      long deadlineNanos = System.nanoTime() + PATIENCE.toNanos();
-      while (!said().lines().anyMatch(line -> List.of(texts).stream().allMatch(line::contains))) {
-        assertThat(System.nanoTime())
-            .as("%s in: %s", List.of(texts), said())
-            .isLessThan(deadlineNanos);
-        TimeUnit.MILLISECONDS.sleep(20);
-      }
+    void await(String... texts) {
+      Polling.await("a log line with " + List.of(texts))
+          .until(
+              this::said,
+              log -> log.lines().anyMatch(line -> Stream.of(texts).allMatch(line::contains)));
     }
 
     private String said() throws IOException {

@@ -1,5 +1,6 @@
 package io.kvorum.e2e.cluster;
 
+import static io.kvorum.e2e.Polling.await;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -10,23 +11,18 @@ import io.kvorum.e2e.Authority;
 import io.kvorum.e2e.CertificateFiles;
 import io.kvorum.e2e.CertificateFiles.Replacement;
 import io.kvorum.e2e.OperatorWords;
-import io.kvorum.e2e.ServerKind;
-import io.kvorum.e2e.cluster.PlainCluster.Member;
-import io.kvorum.e2e.cluster.PlainCluster.Place;
 import io.kvorum.proto.etcd.WatchCreateRequest;
 import io.kvorum.proto.etcd.WatchGrpc;
 import io.kvorum.proto.etcd.WatchRequest;
 import io.kvorum.proto.etcd.WatchResponse;
 import io.netty.pkitesting.X509Bundle;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -45,36 +41,27 @@ class CertificateRenewalTest {
 
   private final List<CertificateFiles> ofMembers = new ArrayList<>();
   private CertificateFiles ofClients;
-  private PlainCluster cluster;
+  private Cluster cluster;
   private PassingClients clients;
   private Authority authority = new Authority("authority 0");
 
   @BeforeEach
   void start() throws IOException {
-    List<Place> places = new ArrayList<>();
-    for (Replacement replacement :
-        List.of(Replacement.ONE_BY_ONE, Replacement.AT_ONCE, Replacement.AT_ONCE)) {
-      places.add(Place.of(directory, "n" + places.size(), "https"));
-      ofMembers.add(
+    cluster = Cluster.builder(directory).stableLeader().tls().build();
+    for (ClusterMember member : cluster.members()) {
+      CertificateFiles files =
           new CertificateFiles(
-              places.getLast().directory().resolve("certificates"),
-              replacement,
+              member.directory().resolve("certificates"),
+              ofMembers.isEmpty() ? Replacement.ONE_BY_ONE : Replacement.AT_ONCE,
               authority.issue("member", "127.0.0.1"),
-              authority));
+              authority);
+      ofMembers.add(files);
+      member.addFlags(files.flags());
+      member.addFlags(files.revocationFlags());
     }
-    cluster =
-        PlainCluster.start(
-            ServerKind.KVORUM.command(),
-            places,
-            place -> {
-              CertificateFiles own = ofMembers.get(places.indexOf(place));
-              return Stream.concat(own.flags().stream(), own.revocationFlags().stream())
-                  .toArray(String[]::new);
-            });
+    cluster.start();
     ofClients = authority.issueTo(directory.resolve("clients"), "client");
-    clients =
-        new PassingClients(
-            cluster.members().stream().map(Member::endpoint).toList(), ofClients.credentials());
+    clients = new PassingClients(cluster.endpoints(), ofClients.credentials());
   }
 
   @AfterEach
@@ -110,9 +97,9 @@ class CertificateRenewalTest {
     System.out.printf(
         "%s in %d rounds; revoked ones were closed after %d ms at most%n",
         clients.finish(), ROUNDS, slowest.toMillis());
-    for (Member member : cluster.members()) {
-      OperatorWords.assertIn(member.place().output());
-      assertThat(lines(member, "connection to peer ended")).isPositive();
+    for (ClusterMember member : cluster.members()) {
+      OperatorWords.assertIn(member.logFile());
+      assertThat(member.countLogLines("connection to peer ended")).isPositive();
     }
   }
 
@@ -130,50 +117,32 @@ class CertificateRenewalTest {
   /// Changes the files of the members, and returns when all of them use the new ones.
   private void changeMembers(Change change) throws Exception {
     List<Long> before = new ArrayList<>();
-    for (Member member : cluster.members()) {
+    for (ClusterMember member : cluster.members()) {
       before.add(renewals(member));
     }
     for (CertificateFiles own : ofMembers) {
       change.to(own);
     }
     for (int i = 0; i < before.size(); i++) {
-      Member member = cluster.members().get(i);
+      ClusterMember member = cluster.member(i);
       long both = before.get(i) + 2;
-      await(member.place().name() + " uses the new files", () -> renewals(member) >= both);
+      await(member.name() + " uses the new files").until(() -> renewals(member) >= both);
     }
   }
 
   /// How often the member has begun to use new files, for clients and for other members.
-  private static long renewals(Member member) throws IOException {
-    return lines(member, RENEWED);
-  }
-
-  private static long lines(Member member, String text) throws IOException {
-    try (Stream<String> lines = Files.lines(member.place().output())) {
-      return lines.filter(line -> line.contains(text)).count();
-    }
-  }
-
-  private interface Fact {
-    boolean holds() throws IOException;
-  }
-
-  private static void await(String what, Fact fact) throws Exception {
-    long deadlineNanos = System.nanoTime() + PATIENCE.toNanos();
-    while (!fact.holds()) {
-      assertThat(System.nanoTime()).as(what).isLessThan(deadlineNanos);
-      TimeUnit.MILLISECONDS.sleep(20);
-    }
+  private static long renewals(ClusterMember member) throws IOException {
+    return member.countLogLines(RENEWED);
   }
 
   /// Makes a revocation list unreadable. The next one repairs it.
   private void breakOneFile() throws Exception {
-    Member member = cluster.members().getFirst();
+    ClusterMember member = cluster.member(0);
 
     ofMembers.getFirst().revoke("no list".getBytes(US_ASCII));
 
-    await("both sides report the broken file", () -> lines(member, UNUSABLE) == 2);
-    assertThat(member.page("/metrics"))
+    await("both sides report the broken file").until(() -> member.countLogLines(UNUSABLE) == 2);
+    assertThat(member.process().get("/metrics"))
         .contains(
             "kvorum_certificate_files_unusable{endpoint=\"client\"} 1",
             "kvorum_certificate_files_unusable{endpoint=\"peer\"} 1");
@@ -187,7 +156,7 @@ class CertificateRenewalTest {
     CertificateFiles files =
         new CertificateFiles(folder, Replacement.ONE_BY_ONE, revoked, authority);
     List<Watch> watches = new ArrayList<>();
-    for (Member member : cluster.members()) {
+    for (ClusterMember member : cluster.members()) {
       ManagedChannel channel =
           Grpc.newChannelBuilder(member.endpoint(), files.credentials()).build();
       watches.add(new Watch(channel));

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.kvorum.e2e.ServerProcess;
+import io.kvorum.e2e.Processes;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -29,7 +29,7 @@ class ClockJumpsTest {
 
   @Test
   void clock_isAheadOrBehind_byWhatIsAsked() throws Exception {
-    Optional<Path> compiler = ServerProcess.program("gcc");
+    Optional<Path> compiler = Processes.find("gcc");
     assumeTrue(compiler.isPresent(), "needs a C compiler: install gcc");
     ClockJumps jumps = ClockJumps.prepare(compiler.orElseThrow(), directory);
     assertThat(time(jumps)).isCloseTo(Instant.now(), within(1, ChronoUnit.MINUTES));

@@ -28,7 +28,7 @@ class ClusterTest {
   @BeforeEach
   void start() throws Exception {
     assumeTrue(EtcdPrograms.find("etcd").isPresent(), EtcdPrograms.REMEDY);
-    cluster = Cluster.start(Cluster.Settings.of(ServerKind.ETCD, 3, directory));
+    cluster = Cluster.builder(directory).server(ServerKind.ETCD).proxied().start();
   }
 
   @AfterEach
@@ -98,7 +98,7 @@ class ClusterTest {
 
   @Test
   void killedAndPausedMember_othersGoOn_andItComesBack() throws Exception {
-    ClusterMember member = cluster.members().get(2);
+    ClusterMember member = cluster.member(2);
     member.kill();
     assertThat(member.isRunning()).isFalse();
     assertThat(put(0, "of two")).isPositive();

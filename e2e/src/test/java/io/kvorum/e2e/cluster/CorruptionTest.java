@@ -1,5 +1,6 @@
 package io.kvorum.e2e.cluster;
 
+import static io.kvorum.e2e.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -7,8 +8,6 @@ import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.kvorum.e2e.OperatorWords;
-import io.kvorum.e2e.ServerKind;
-import io.kvorum.e2e.cluster.PlainCluster.Member;
 import io.kvorum.proto.etcd.AlarmMember;
 import io.kvorum.proto.etcd.AlarmRequest;
 import io.kvorum.proto.etcd.AlarmRequest.AlarmAction;
@@ -26,7 +25,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -43,21 +41,21 @@ class CorruptionTest {
   @Test
   void memberWithDamagedData_isKeptFromServing_orNamedByAnAlarmThatStopsAllWrites()
       throws Exception {
-    try (PlainCluster cluster = PlainCluster.start(directory, PERIODIC)) {
-      Member leader = cluster.leader();
-      Member sound = cluster.followers().getFirst();
-      Member damaged = cluster.followers().getLast();
+    try (Cluster cluster = Cluster.start(directory, PERIODIC)) {
+      ClusterMember leader = cluster.leader();
+      ClusterMember sound = cluster.followers().getFirst();
+      ClusterMember damaged = cluster.followers().getLast();
       put(leader, "right");
       KeyHash.assertEqualOn(cluster.members());
 
       damage(damaged);
-      damaged.startAs(ServerKind.KVORUM.command(), COMPARED_AT_START);
+      damaged.start(COMPARED_AT_START);
       long id = idOf(damaged, leader);
       assertThat(damaged.process().awaitExit(ENOUGH)).isEqualTo(1);
-      assertThat(Files.readString(damaged.place().output()))
+      assertThat(Files.readString(damaged.logFile()))
           .contains(Long.toHexString(id) + " found data inconsistency with peers");
 
-      damaged.startAs(ServerKind.KVORUM.command(), PERIODIC);
+      damaged.start();
       assertThat(awaitAlarm(leader)).isEqualTo(corrupt(id));
       assertReported(leader, id);
       assertWritesRefused(leader);
@@ -65,48 +63,47 @@ class CorruptionTest {
       assertThat(value(sound)).isEqualTo("right");
       assertThat(KeyHash.of(damaged, 2)).isNotEqualTo(KeyHash.of(leader, 2));
 
-      damaged.process().kill();
+      damaged.kill();
       disarm(leader, id);
       put(leader, "on");
       assertThat(value(sound)).isEqualTo("on");
-      assertThat(leader.page("/readyz")).isEqualTo("ok\n");
-      for (Member member : cluster.members()) {
-        OperatorWords.assertIn(member.place().output());
+      assertThat(leader.process().get("/readyz")).isEqualTo("ok\n");
+      for (ClusterMember member : cluster.members()) {
+        OperatorWords.assertIn(member.logFile());
       }
     }
   }
 
   @Test
   void soundMember_comparedWithItsPeers_serves() throws Exception {
-    try (PlainCluster cluster = PlainCluster.start(directory, COMPARED_AT_START)) {
+    try (Cluster cluster = Cluster.start(directory, COMPARED_AT_START)) {
       put(cluster.leader(), "right");
-      Member member = cluster.followers().getFirst();
+      ClusterMember member = cluster.followers().getFirst();
       assertThat(member.process().terminate()).isEqualTo(SIGTERM_STATUS);
 
-      member.startAgain();
+      member.restart();
 
-      assertThat(Files.readString(member.place().output()))
-          .contains("same hash values as remote peer");
+      assertThat(Files.readString(member.logFile())).contains("same hash values as remote peer");
       assertThat(value(member)).isEqualTo("right");
     }
   }
 
-  private static void damage(Member member) throws Exception {
+  private static void damage(ClusterMember member) throws Exception {
     assertThat(member.process().terminate()).isEqualTo(SIGTERM_STATUS);
     assertThat(
             DamagedStore.change(
-                member.place().data().resolve("member").resolve("db"), "right", "wrong"))
+                member.dataDirectory().resolve("member").resolve("db"), "right", "wrong"))
         .as("rows of the newest state and of history")
         .isEqualTo(2);
   }
 
-  private static long idOf(Member member, Member asked) {
+  private static long idOf(ClusterMember member, ClusterMember asked) {
     return asked
         .cluster()
         .memberList(MemberListRequest.getDefaultInstance())
         .getMembersList()
         .stream()
-        .filter(known -> known.getName().equals(member.place().name()))
+        .filter(known -> known.getName().equals(member.name()))
         .findFirst()
         .orElseThrow()
         .getID();
@@ -116,23 +113,14 @@ class CorruptionTest {
     return AlarmMember.newBuilder().setMemberID(id).setAlarm(AlarmType.CORRUPT).build();
   }
 
-  private static AlarmMember awaitAlarm(Member asked) throws InterruptedException {
-    long deadlineNanos = System.nanoTime() + ENOUGH.toNanos();
-    while (System.nanoTime() < deadlineNanos) {
-      List<AlarmMember> alarms =
-          asked
-              .maintenance()
-              .alarm(AlarmRequest.newBuilder().setAction(AlarmAction.GET).build())
-              .getAlarmsList();
-      if (!alarms.isEmpty()) {
-        return alarms.getFirst();
-      }
-      TimeUnit.MILLISECONDS.sleep(50);
-    }
-    throw new AssertionError("no alarm was raised");
+  private static AlarmMember awaitAlarm(ClusterMember member) {
+    AlarmRequest request = AlarmRequest.newBuilder().setAction(AlarmAction.GET).build();
+    return await("an alarm")
+        .until(() -> member.maintenance().alarm(request), alarms -> alarms.getAlarmsCount() > 0)
+        .getAlarms(0);
   }
 
-  private static void disarm(Member asked, long id) {
+  private static void disarm(ClusterMember asked, long id) {
     assertThat(
             asked
                 .maintenance()
@@ -146,14 +134,14 @@ class CorruptionTest {
         .containsExactly(corrupt(id));
   }
 
-  private static void assertReported(Member member, long id) throws Exception {
-    assertThat(member.page("/health"))
+  private static void assertReported(ClusterMember member, long id) throws Exception {
+    assertThat(member.process().get("/health"))
         .isEqualTo("{\"health\":\"false\",\"reason\":\"ALARM CORRUPT\"}\n");
-    assertThat(member.page("/readyz"))
+    assertThat(member.process().get("/readyz"))
         .contains("[-]data_corruption failed: alarm activated: CORRUPT\n")
         .contains("[+]linearizable_read ok\n");
-    assertThat(member.page("/livez")).isEqualTo("ok\n");
-    assertThat(member.page("/metrics"))
+    assertThat(member.process().get("/livez")).isEqualTo("ok\n");
+    assertThat(member.process().get("/metrics"))
         .containsPattern(
             "etcd_debugging_server_alarms\\{(?=[^}]*alarm_type=\"CORRUPT\")(?=[^}]*server_id=\""
                 + Long.toHexString(id)
@@ -162,7 +150,7 @@ class CorruptionTest {
         .containsExactly("memberID:" + Long.toUnsignedString(id) + " alarm:CORRUPT");
   }
 
-  private static void assertWritesRefused(Member member) {
+  private static void assertWritesRefused(ClusterMember member) {
     PutRequest put = PutRequest.newBuilder().setKey(KEY).build();
     DeleteRangeRequest delete = DeleteRangeRequest.newBuilder().setKey(KEY).build();
     TxnRequest txn =
@@ -174,7 +162,7 @@ class CorruptionTest {
             () -> member.kv().txn(txn),
             () -> member.kv().compact(CompactionRequest.newBuilder().setRevision(2).build()),
             () ->
-                LeaseGrpc.newBlockingStub(member.kv().getChannel())
+                LeaseGrpc.newBlockingStub(member.channel())
                     .leaseGrant(LeaseGrantRequest.newBuilder().setTTL(60).build()))) {
       assertThatThrownBy(write::run)
           .isInstanceOfSatisfying(
@@ -187,7 +175,7 @@ class CorruptionTest {
     }
   }
 
-  private static void put(Member member, String value) {
+  private static void put(ClusterMember member, String value) {
     var _ =
         member
             .kv()
@@ -198,7 +186,7 @@ class CorruptionTest {
                     .build());
   }
 
-  private static String value(Member member) {
+  private static String value(ClusterMember member) {
     return member
         .kv()
         .range(RangeRequest.newBuilder().setKey(KEY).build())

@@ -8,8 +8,6 @@ import io.kvorum.e2e.EtcdPrograms;
 import io.kvorum.e2e.ServerKind;
 import io.kvorum.e2e.ServerProcess;
 import io.kvorum.e2e.cluster.NameServer.Target;
-import io.kvorum.e2e.cluster.PlainCluster.Member;
-import io.kvorum.e2e.cluster.PlainCluster.Place;
 import io.kvorum.proto.etcd.MemberListRequest;
 import java.io.IOException;
 import java.net.URI;
@@ -18,7 +16,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -35,31 +32,23 @@ class DiscoveryTest {
   private static final String ENCRYPTED = "_etcd-server-ssl._tcp." + DOMAIN;
 
   @TempDir private Path directory;
-  private final List<Place> places = new ArrayList<>();
-  private final List<Member> members = new ArrayList<>();
+  private Cluster cluster;
+  private List<ClusterMember> members;
 
   @BeforeEach
-  void choosePlaces() throws IOException {
-    for (int i = 0; i < PlainCluster.SIZE; i++) {
-      places.add(Place.of(directory, "n" + i));
-    }
+  void createCluster() throws IOException {
+    cluster = Cluster.builder(directory).discovery().build();
+    members = cluster.members();
   }
 
   @AfterEach
   void stop() {
-    members.forEach(Member::close);
-  }
-
-  private void start(Place place, Map<String, String> environment, String... flags)
-      throws IOException {
-    members.add(new Member(place, place.spawnDiscovering(environment, List.of(flags))));
+    cluster.close();
   }
 
   private void assertOneCluster(List<String> peerUrls) throws IOException {
-    for (Member member : members) {
-      member.process().awaitHealthy();
-    }
-    for (Member member : members) {
+    cluster.start();
+    for (ClusterMember member : members) {
       assertThat(
               member.cluster().memberList(MemberListRequest.getDefaultInstance()).getMembersList())
           .flatExtracting(known -> known.getPeerURLsList())
@@ -73,35 +62,40 @@ class DiscoveryTest {
   }
 
   private void restartLast() throws IOException {
-    members.getLast().process().kill();
-    members.getLast().startAgain();
+
+    members.getLast().restart();
   }
 
-  private static void assertRefusedStart(Place place, ServerProcess process, String text)
+  private static void assertRefusedStart(ClusterMember member, String text, String... flags)
       throws Exception {
-    try (process) {
-      assertThat(process.awaitExit(PATIENCE)).isEqualTo(1);
-      assertThat(place.output()).content().contains("discovery failed", text);
+    member.start(flags);
+    assertThat(member.process().awaitExit(PATIENCE)).isEqualTo(1);
+    assertThat(member.logFile()).content().contains("discovery failed", text);
+  }
+
+  private static Target targetOf(ClusterMember member) {
+    return new Target("localhost", URI.create(member.peerUrl()).getPort());
+  }
+
+  private void discoverThrough(NameServer dns) throws IOException {
+    List<String> command =
+        new ArrayList<>(List.of("env", "JDK_JAVA_OPTIONS=-Djava.naming.provider.url=" + dns.url()));
+    command.addAll(ServerKind.KVORUM.command());
+    for (ClusterMember member : members) {
+      member.setCommand(command);
+      member.addFlags("--discovery-srv=" + DOMAIN);
     }
-  }
-
-  private static Target targetOf(Place place) {
-    return new Target("localhost", URI.create(place.peerUrl()).getPort());
-  }
-
-  private static Map<String, String> resolvingAt(NameServer dns) {
-    return Map.of("JDK_JAVA_OPTIONS", "-Djava.naming.provider.url=" + dns.url());
   }
 
   @Test
   void srvRecords_nameTheFirstMembers_andAreNotAskedForAgain() throws Exception {
     try (NameServer dns = NameServer.start()) {
-      dns.put(PLAIN, places.stream().map(DiscoveryTest::targetOf).toList());
-      for (Place place : places) {
-        start(place, resolvingAt(dns), "--discovery-srv=" + DOMAIN);
-      }
+      dns.put(PLAIN, members.stream().map(DiscoveryTest::targetOf).toList());
+      discoverThrough(dns);
       assertOneCluster(
-          places.stream().map(place -> place.peerUrl().replace("127.0.0.1", "localhost")).toList());
+          members.stream()
+              .map(member -> member.peerUrl().replace("127.0.0.1", "localhost"))
+              .toList());
     }
     restartLast();
   }
@@ -109,27 +103,20 @@ class DiscoveryTest {
   @Test
   void srvRecords_thatDoNotNameTheMember_areRefused() throws Exception {
     try (NameServer dns = NameServer.start()) {
-      dns.put(PLAIN, List.of(targetOf(places.get(0))));
-      dns.put(ENCRYPTED, List.of(targetOf(places.get(1))));
-      dns.put("_etcd-server-a._tcp." + DOMAIN, List.of(targetOf(places.get(1))));
-      String domain = "--discovery-srv=" + DOMAIN;
+      dns.put(PLAIN, List.of(targetOf(members.get(0))));
+      dns.put(ENCRYPTED, List.of(targetOf(members.get(1))));
+      dns.put("_etcd-server-a._tcp." + DOMAIN, List.of(targetOf(members.get(1))));
+      discoverThrough(dns);
 
+      assertRefusedStart(members.get(2), "cannot find local etcd member \\\"n3\\\" in SRV records");
       assertRefusedStart(
-          places.get(2),
-          places.get(2).spawnDiscovering(resolvingAt(dns), List.of(domain)),
-          "cannot find local etcd member \\\"n2\\\" in SRV records");
-      assertRefusedStart(
-          places.get(1),
-          places.get(1).spawnDiscovering(resolvingAt(dns), List.of(domain)),
+          members.get(1),
           "from DNS for _etcd-server-ssl has scheme mismatch with expected peer "
-              + places.get(1).peerUrl());
+              + members.get(1).peerUrl());
       assertRefusedStart(
-          places.get(0),
-          places
-              .get(0)
-              .spawnDiscovering(
-                  resolvingAt(dns), List.of(domain, "--discovery-srv-name=no-such-name")),
-          "error querying DNS SRV records for _etcd-server-no-such-name");
+          members.get(0),
+          "error querying DNS SRV records for _etcd-server-no-such-name",
+          "--discovery-srv-name=no-such-name");
     }
   }
 
@@ -144,10 +131,8 @@ class DiscoveryTest {
       putSize(service, "unused", "3");
       putSize(service, "broken", "three");
       String[] flags = flags(service, "unused");
-      for (Place place : places) {
-        start(place, Map.of(), flags);
-      }
-      assertOneCluster(places.stream().map(Place::peerUrl).toList());
+      members.forEach(member -> member.addFlags(flags));
+      assertOneCluster(members.stream().map(ClusterMember::peerUrl).toList());
 
       assertRefused("n7", flags, "failed to join discovery cluster (discovery: cluster is full)");
       assertRefused("n8", flags(service, "unknown"), "discovery: size key not found");
@@ -169,8 +154,8 @@ class DiscoveryTest {
   }
 
   private void assertRefused(String name, String[] flags, String text) throws Exception {
-    Place place = Place.of(directory, name);
-    assertRefusedStart(place, place.spawnDiscovering(Map.of(), List.of(flags)), text);
-    assertThat(place.output()).content().contains("discovery token was already used");
+    ClusterMember member = cluster.newMember(name);
+    assertRefusedStart(member, text, flags);
+    assertThat(member.logFile()).content().contains("discovery token was already used");
   }
 }

@@ -9,10 +9,6 @@ import io.kvorum.client.Put;
 import io.kvorum.client.WatchListener;
 import io.kvorum.client.WatchSpec;
 import io.kvorum.client.Watcher;
-import io.kvorum.e2e.ServerProcess;
-import io.kvorum.e2e.cluster.PlainCluster.Member;
-import io.kvorum.e2e.cluster.PlainCluster.Place;
-import io.kvorum.proto.etcd.MemberAddRequest;
 import io.kvorum.proto.etcd.MemberListRequest;
 import io.kvorum.proto.etcd.StatusResponse;
 import io.kvorum.proto.mvcc.Event;
@@ -44,16 +40,16 @@ class ForceNewClusterTest {
   private static final int WRITES = 200;
 
   @TempDir private Path directory;
-  private final List<ServerProcess> started = new ArrayList<>();
-  private PlainCluster cluster;
-  private Member survivor;
-  private List<Member> lost;
+
+  private Cluster cluster;
+  private ClusterMember survivor;
+  private List<ClusterMember> lost;
   private StatusResponse before;
 
   @BeforeEach
   void start() throws Exception {
-    cluster = PlainCluster.start(directory, UNCHECKED);
-    Member leader = cluster.leader();
+    cluster = Cluster.start(directory, UNCHECKED);
+    ClusterMember leader = cluster.leader();
     survivor = cluster.followers().getFirst();
     lost = List.of(leader, cluster.followers().getLast());
     before = survivor.status();
@@ -61,7 +57,7 @@ class ForceNewClusterTest {
 
   @AfterEach
   void stop() {
-    started.forEach(ServerProcess::close);
+
     cluster.close();
   }
 
@@ -80,7 +76,7 @@ class ForceNewClusterTest {
       long lease = client.lease().grant(TTL).join().getID();
       client.kv().put(Put.of("leased", "v").lease(lease)).join();
       keys.add("leased");
-      lost.getLast().process().kill();
+      lost.getLast().kill();
       Thread killer = Thread.ofVirtual().start(() -> killLeaderAfter(enough));
       try {
         while (true) {
@@ -99,24 +95,10 @@ class ForceNewClusterTest {
   private void killLeaderAfter(CountDownLatch writes) {
     try {
       writes.await();
-      lost.getFirst().process().kill();
+      lost.getFirst().kill();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
-  }
-
-  /// Starts the survivor again after its process was killed.
-  private void restartSurvivor(String... flags) throws IOException {
-    List<String> all = new ArrayList<>(List.of(UNCHECKED));
-    all.addAll(List.of(flags));
-    ServerProcess process = survivor.place().spawn(cluster.founders(), all.toArray(String[]::new));
-    started.add(process);
-    process.awaitHealthy();
-  }
-
-  private void killSurvivor() {
-    survivor.process().kill();
-    started.forEach(ServerProcess::kill);
   }
 
   private void assertAlone() {
@@ -182,38 +164,35 @@ class ForceNewClusterTest {
   @Test
   void lastOfThree_forced_keepsWhatWasAcknowledged_andGrowsAgain() throws Exception {
     Acknowledged written = writeAndLoseTwo();
-    killSurvivor();
+    survivor.kill();
     assertDoesNotServeAlone();
 
-    restartSurvivor(FORCE);
+    survivor.restart(FORCE);
     assertAlone();
     assertHas(written);
-    assertThat(survivor.place().output()).content().contains("FORCING A NEW CLUSTER");
+    assertThat(survivor.logFile()).content().contains("FORCING A NEW CLUSTER");
 
-    killSurvivor(); // its state was not yet flushed, so it applies the log again
-    restartSurvivor(FORCE);
+    survivor.kill(); // its state was not yet flushed, so it applies the log again
+    survivor.restart(FORCE);
     assertAlone();
     assertHas(written);
 
-    List<Member> grown = grow();
-    killSurvivor();
-    restartSurvivor();
-    assertThat(members()).hasSize(PlainCluster.SIZE).contains(before.getHeader().getMemberId());
-    for (Member member : grown) {
+    List<ClusterMember> grown = grow();
+    survivor.restart();
+    assertThat(members()).hasSize(3).contains(before.getHeader().getMemberId());
+    for (ClusterMember member : grown) {
       try (Client client = Client.of(member.endpoint())) {
         assertThat(client.kv().get(written.keys().getLast()).join().getCount()).isOne();
       }
-      member.close();
     }
   }
 
   /// Checks that the survivor has no quorum without the flag.
   private void assertDoesNotServeAlone() throws Exception {
-    try (ServerProcess process = survivor.place().spawn(cluster.founders())) {
-      TimeUnit.MILLISECONDS.sleep(WITHOUT_QUORUM_MILLIS);
-      assertThat(process.isAlive()).isTrue();
-      assertThat(canConnect(process.clientPort())).isFalse();
-    }
+    survivor.start();
+    TimeUnit.MILLISECONDS.sleep(WITHOUT_QUORUM_MILLIS);
+    assertThat(survivor.isRunning()).isTrue();
+    assertThat(canConnect(survivor.clientPort())).isFalse();
   }
 
   private static boolean canConnect(int port) throws IOException {
@@ -225,23 +204,14 @@ class ForceNewClusterTest {
   }
 
   /// Adds two members one after the other. Returns all members when they agree on the membership.
-  private List<Member> grow() throws Exception {
-    List<Place> places = new ArrayList<>(List.of(survivor.place()));
-    List<Member> grown = new ArrayList<>();
-    for (String name : List.of("n3", "n4")) {
-      Place place = Place.of(directory, name);
-      places.add(place);
-      var _ =
-          survivor
-              .cluster()
-              .memberAdd(MemberAddRequest.newBuilder().addPeerURLs(place.peerUrl()).build());
-      Member member =
-          new Member(
-              place,
-              place.spawn(
-                  PlainCluster.founders(places), UNCHECKED, "--initial-cluster-state=existing"));
+  private List<ClusterMember> grow() throws Exception {
+
+    List<ClusterMember> grown = new ArrayList<>();
+    for (String name : List.of("n4", "n5")) {
+      ClusterMember member = cluster.addMember(name);
+      member.start();
+      member.awaitHealthy();
       grown.add(member);
-      member.process().awaitHealthy();
     }
     return grown;
   }
@@ -249,35 +219,32 @@ class ForceNewClusterTest {
   @Test
   void oldMembers_comingBack_areToldThatTheyWereRemoved_andDisturbNobody() throws Exception {
     Acknowledged written = writeAndLoseTwo();
-    killSurvivor();
-    restartSurvivor(FORCE);
+    survivor.restart(FORCE);
     long term = survivor.status().getRaftTerm();
 
-    assertEnd(spawnLost());
+    startLost();
+    assertLostMembersExit();
     assertThat(survivor.status().getRaftTerm()).isEqualTo(term);
     assertAlone();
 
-    killSurvivor(); // its log still names the old cluster, of which the two others are a quorum
-    List<ServerProcess> back = spawnLost();
-    restartSurvivor();
-    assertEnd(back);
+    survivor.kill(); // its log still names the old cluster, of which the two others are a quorum
+    startLost();
+    survivor.restart();
+    assertLostMembersExit();
     assertAlone();
     assertHas(written);
   }
 
-  private List<ServerProcess> spawnLost() throws IOException {
-    List<ServerProcess> back = new ArrayList<>();
-    for (Member member : lost) {
-      back.add(member.place().spawn(cluster.founders()));
+  private void startLost() throws IOException {
+    for (ClusterMember member : lost) {
+      member.start();
     }
-    started.addAll(back);
-    return back;
   }
 
-  private void assertEnd(List<ServerProcess> back) throws Exception {
-    for (ServerProcess process : back) {
-      assertThat(process.awaitExit(PATIENCE)).isZero();
-      assertThat(process.output()).content().contains("permanently removed from the cluster");
+  private void assertLostMembersExit() throws Exception {
+    for (ClusterMember member : lost) {
+      assertThat(member.process().awaitExit(PATIENCE)).isZero();
+      assertThat(member.logFile()).content().contains("permanently removed from the cluster");
     }
   }
 }

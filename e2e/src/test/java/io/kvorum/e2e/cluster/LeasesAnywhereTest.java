@@ -9,7 +9,6 @@ import io.grpc.stub.StreamObserver;
 import io.kvorum.client.Client;
 import io.kvorum.client.KeepAlive;
 import io.kvorum.client.Put;
-import io.kvorum.e2e.ServerKind;
 import io.kvorum.proto.etcd.LeaseGrantResponse;
 import io.kvorum.proto.etcd.LeaseGrpc;
 import io.kvorum.proto.etcd.LeaseKeepAliveRequest;
@@ -46,9 +45,7 @@ class LeasesAnywhereTest {
 
   @BeforeAll
   static void start(@TempDir Path directory) throws Exception {
-    cluster =
-        Cluster.start(
-            Cluster.Settings.of(ServerKind.KVORUM, MEMBERS, directory).withFlags(ELECTION_TIMEOUT));
+    cluster = Cluster.builder(directory).size(MEMBERS).proxied().flags(ELECTION_TIMEOUT).start();
     for (String endpoint : cluster.endpoints()) {
       clients.add(
           Client.builder("http://" + endpoint)
@@ -121,7 +118,7 @@ class LeasesAnywhereTest {
     KeepAlive kept = keeper.lease().keepAlive(lease, TTL);
     awaitRenewals(kept, 1);
 
-    cluster.members().get(leader).kill();
+    cluster.member(leader).kill();
     long killedNanos = System.nanoTime();
     awaitRenewals(kept, kept.renewals() + 1);
     Duration silence = Duration.ofNanos(System.nanoTime() - killedNanos);
@@ -139,8 +136,8 @@ class LeasesAnywhereTest {
       TimeUnit.MILLISECONDS.sleep(100);
     }
     assertThat(other.kv().get("k").get().getCount()).isZero();
-    cluster.members().get(leader).start();
-    cluster.members().get(leader).awaitHealthy();
+    cluster.member(leader).start();
+    cluster.member(leader).awaitHealthy();
   }
 
   private static void awaitRenewals(KeepAlive kept, long renewals) throws InterruptedException {

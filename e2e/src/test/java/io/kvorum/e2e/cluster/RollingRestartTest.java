@@ -20,26 +20,26 @@ class RollingRestartTest {
 
   @Test
   void membersRestartedOneByOneUnderLoad_noCallFails_noEventIsMissed_leaseLives() throws Exception {
-    try (PlainCluster cluster = PlainCluster.start(directory)) {
-      List<PlainCluster.Member> order = new ArrayList<>(cluster.followers());
+    try (Cluster cluster = Cluster.start(directory)) {
+      List<ClusterMember> order = new ArrayList<>(cluster.followers());
       order.add(1, cluster.leader());
       restartUnderLoad(order);
-      for (PlainCluster.Member member : order) {
-        OperatorWords.assertIn(member.place().output());
+      for (ClusterMember member : order) {
+        OperatorWords.assertIn(member.logFile());
       }
     }
   }
 
   /// Restarts the members in this order. The watch and the lease of the load begin at the leader,
   /// which is the second to stop, and continue at the first, which runs again by then.
-  private static void restartUnderLoad(List<PlainCluster.Member> order) throws Exception {
+  private static void restartUnderLoad(List<ClusterMember> order) throws Exception {
     List<String> endpoints =
-        Stream.of(1, 0, 2).map(order::get).map(PlainCluster.Member::endpoint).toList();
+        Stream.of(1, 0, 2).map(order::get).map(ClusterMember::endpoint).toList();
     try (SteadyLoad load = SteadyLoad.start(endpoints)) {
       load.awaitMoreWrites();
 
-      for (PlainCluster.Member member : order) {
-        boolean leads = member.leads();
+      for (ClusterMember member : order) {
+        boolean leads = member.isLeader();
         long termNanos = System.nanoTime();
         assertThat(member.process().terminate()).isEqualTo(SIGTERM_STATUS);
         long goneNanos = System.nanoTime();
@@ -47,10 +47,10 @@ class RollingRestartTest {
         System.out.printf(
             "%s %s stopped in %d ms, longest time without an acknowledged write: %d ms%n",
             leads ? "leader" : "follower",
-            member.place().name(),
+            member.name(),
             Duration.ofNanos(goneNanos - termNanos).toMillis(),
             load.longestSilenceSince(termNanos).toMillis());
-        member.startAgain();
+        member.restart();
         load.awaitMoreWrites();
       }
 

@@ -3,12 +3,9 @@ package io.kvorum.e2e.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import io.kvorum.e2e.cluster.PlainCluster.Member;
-import io.kvorum.e2e.cluster.PlainCluster.Place;
 import io.kvorum.proto.etcd.MemberRemoveRequest;
 import io.kvorum.proto.etcd.PutRequest;
 import java.nio.file.Path;
-import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -23,24 +20,20 @@ class ShrunkClusterTest {
   @Test
   void leaderOfTwoRemoved_theOtherKilledRightAfterTheAnswer_leadsAloneWhenItIsBack()
       throws Exception {
-    List<Place> places = List.of(Place.of(directory, "n0"), Place.of(directory, "n1"));
-    String founders = PlainCluster.founders(places);
-    try (Member first = new Member(places.getFirst(), places.getFirst().spawn(founders, AT_ONCE));
-        Member second = new Member(places.getLast(), places.getLast().spawn(founders, AT_ONCE))) {
-      first.process().awaitHealthy();
-      second.process().awaitHealthy();
-      Member leader = first.leads() ? first : second;
-      Member other = leader == first ? second : first;
-      long removed = leader.status().getHeader().getMemberId();
+    try (Cluster cluster =
+        Cluster.builder(directory).size(2).stableLeader().flags(AT_ONCE).start()) {
+      ClusterMember leader = cluster.leader();
+      ClusterMember other = cluster.followers().getFirst();
+      long removed = leader.id();
 
       var _ = other.cluster().memberRemove(MemberRemoveRequest.newBuilder().setID(removed).build());
-      other.process().kill();
-      leader.process().kill(); // the other member can ask nobody
-      other.startAgain();
+      other.kill();
+      leader.kill(); // the other member can ask nobody
+      other.restart();
 
       PutRequest put = PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("key")).build();
       assertThat(other.kv().put(put).getHeader().getRevision()).isPositive();
-      assertThat(other.leads()).isTrue();
+      assertThat(other.isLeader()).isTrue();
     }
   }
 }

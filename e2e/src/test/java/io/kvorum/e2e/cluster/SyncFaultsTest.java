@@ -3,7 +3,7 @@ package io.kvorum.e2e.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.kvorum.e2e.ServerProcess;
+import io.kvorum.e2e.Processes;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -26,7 +26,7 @@ class SyncFaultsTest {
 
   @Test
   void syncs_fail_orTakeLonger_untilHealed() throws Exception {
-    Optional<Path> compiler = ServerProcess.program("gcc");
+    Optional<Path> compiler = Processes.find("gcc");
     assumeTrue(compiler.isPresent(), "needs a C compiler: install gcc");
     SyncFaults faults = SyncFaults.prepare(compiler.orElseThrow(), directory);
     assertThat(sync(faults)).isZero();

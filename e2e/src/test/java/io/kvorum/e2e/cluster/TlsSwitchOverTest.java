@@ -6,8 +6,6 @@ import io.kvorum.client.Client;
 import io.kvorum.e2e.Authority;
 import io.kvorum.e2e.CertificateFiles;
 import io.kvorum.e2e.Ports;
-import io.kvorum.e2e.ServerKind;
-import io.kvorum.e2e.cluster.PlainCluster.Member;
 import io.kvorum.proto.etcd.MemberUpdateRequest;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -24,7 +22,8 @@ class TlsSwitchOverTest {
   @TempDir private Path directory;
 
   /// A member with the ports that it gets for TLS.
-  private record Switched(Member member, CertificateFiles files, int clientPort, int peerPort) {
+  private record Switched(
+      ClusterMember member, CertificateFiles files, int clientPort, int peerPort) {
     String clientUrl() {
       return "https://127.0.0.1:" + clientPort;
     }
@@ -41,8 +40,7 @@ class TlsSwitchOverTest {
       flags.add("--advertise-client-urls=" + String.join(",", clientUrls));
       flags.add("--listen-peer-urls=" + String.join(",", peerUrls));
       flags.add("--listen-metrics-urls=http://127.0.0.1:" + Ports.free());
-      member.startAs(ServerKind.KVORUM.command(), flags.toArray(String[]::new));
-      member.process().awaitHealthy();
+      member.restart(flags.toArray(String[]::new));
     }
   }
 
@@ -50,22 +48,22 @@ class TlsSwitchOverTest {
   void clusterWithoutTls_switchedOverMemberByMemberUnderLoad_failsNoRequest() throws Exception {
     Authority authority = new Authority("authority");
     CertificateFiles user = authority.issueTo(directory.resolve("user"), "user");
-    try (PlainCluster cluster = PlainCluster.start(directory)) {
+    try (Cluster cluster = Cluster.start(directory)) {
       List<Switched> members = new ArrayList<>();
-      for (Member member : cluster.members()) {
-        Path files = member.place().directory().resolve("certificates");
+      for (ClusterMember member : cluster.members()) {
+        Path files = member.directory().resolve("certificates");
         members.add(
             new Switched(
                 member,
-                authority.issueTo(files, member.place().name(), "127.0.0.1"),
+                authority.issueTo(files, member.name(), "127.0.0.1"),
                 Ports.free(),
                 Ports.free()));
       }
       try (SteadyLoad load = SteadyLoad.with(clients(members, user))) {
         for (Switched each : members) {
           each.listenOn(
-              List.of(each.member().place().clientUrl(), each.clientUrl()),
-              List.of(each.member().place().peerUrl(), each.peerUrl()));
+              List.of(each.member().clientUrl(), each.clientUrl()),
+              List.of(each.member().peerUrl(), each.peerUrl()));
           load.awaitMoreWrites();
         }
         for (Switched each : members) {
@@ -89,7 +87,7 @@ class TlsSwitchOverTest {
       Collections.rotate(order, -first);
       List<String> urls = new ArrayList<>();
       for (Switched each : order) {
-        urls.add(each.member().place().clientUrl());
+        urls.add(each.member().clientUrl());
         urls.add(each.clientUrl());
       }
       clients.add(
@@ -104,7 +102,7 @@ class TlsSwitchOverTest {
 
   /// Tells the cluster the URL at which the member speaks TLS with other members.
   private static void advertise(Switched each) {
-    long id = each.member().status().getHeader().getMemberId();
+    long id = each.member().id();
     assertThat(
             each.member()
                 .cluster()

@@ -1,11 +1,10 @@
 package io.kvorum.e2e.cluster;
 
+import static io.kvorum.e2e.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.kvorum.e2e.ServerKind;
-import io.kvorum.e2e.cluster.PlainCluster.Member;
-import io.kvorum.e2e.cluster.PlainCluster.Place;
 import io.kvorum.proto.etcd.AuthEnableRequest;
 import io.kvorum.proto.etcd.AuthGrpc;
 import io.kvorum.proto.etcd.AuthUserAddRequest;
@@ -16,12 +15,8 @@ import io.kvorum.proto.mvcc.KeyValue;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import javax.tools.ToolProvider;
 import org.junit.jupiter.api.BeforeEach;
@@ -32,7 +27,6 @@ import org.junit.jupiter.api.io.TempDir;
 /// one more level.
 class UpgradeTest {
   private static final int SIGTERM_STATUS = 143;
-  private static final Duration ENOUGH = Duration.ofMinutes(2);
 
   private static final int NEXT_LEVEL = 2;
 
@@ -41,8 +35,6 @@ class UpgradeTest {
   private static final String CHECKS = "--corrupt-check-time=500ms";
 
   private static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
-  private static final Pattern LEVEL =
-      Pattern.compile("^kvorum_cluster_feature_level (\\d+)", Pattern.MULTILINE);
 
   @TempDir Path directory;
 
@@ -69,25 +61,23 @@ class UpgradeTest {
 
   @Test
   void membersReplacedOneByOneUnderLoad_noCallFails_levelRisesAfterTheLast() throws Exception {
-    try (PlainCluster cluster = PlainCluster.start(directory, CHECKS)) {
-      List<Member> order = new ArrayList<>(cluster.followers());
+    try (Cluster cluster = Cluster.start(directory, CHECKS)) {
+      List<ClusterMember> order = new ArrayList<>(cluster.followers());
       order.add(cluster.leader());
-      upgradeUnderLoad(order);
+      upgradeUnderLoad(cluster, order);
     }
   }
 
   @Test
   void newCluster_oneMemberNeverStarts_hasItsProgramsLevelAndAuthentication() throws Exception {
-    List<Place> places =
-        List.of(Place.of(directory, "n0"), Place.of(directory, "n1"), Place.of(directory, "n2"));
-    String initialCluster = PlainCluster.founders(places);
-    try (Member first =
-            new Member(places.get(0), places.get(0).spawn(nextVersion, initialCluster));
-        Member second =
-            new Member(places.get(1), places.get(1).spawn(nextVersion, initialCluster))) {
-      first.process().awaitHealthy();
-      second.process().awaitHealthy();
-      var auth = AuthGrpc.newBlockingStub(first.kv().getChannel());
+    try (Cluster cluster = Cluster.builder(directory).command(nextVersion).stableLeader().build()) {
+      ClusterMember first = cluster.member(0);
+      ClusterMember second = cluster.member(1);
+      first.start();
+      second.start();
+      first.awaitHealthy();
+      second.awaitHealthy();
+      var auth = AuthGrpc.newBlockingStub(first.channel());
 
       var _ =
           auth.userAdd(AuthUserAddRequest.newBuilder().setName("root").setPassword("x").build());
@@ -105,29 +95,30 @@ class UpgradeTest {
 
   /// Replaces the members in this order. The streams of the load begin at the second member, and
   /// continue at the first, which has been replaced by then.
-  private void upgradeUnderLoad(List<Member> order) throws Exception {
-    List<String> endpoints = Stream.of(1, 0, 2).map(order::get).map(Member::endpoint).toList();
+  private void upgradeUnderLoad(Cluster cluster, List<ClusterMember> order) throws Exception {
+    List<String> endpoints =
+        Stream.of(1, 0, 2).map(order::get).map(ClusterMember::endpoint).toList();
     try (SteadyLoad load = SteadyLoad.start(endpoints)) {
       load.awaitMoreWrites();
 
       replace(order.getFirst());
       load.awaitMoreWrites();
-      assertThat(order.getLast().leads()).as("the new member follows an older one").isTrue();
+      assertThat(order.getLast().isLeader()).as("the new member follows an older one").isTrue();
       assertMixed(order);
 
-      order.getFirst().takeLeadership(order);
+      cluster.transferLeadership(order.getFirst());
       load.awaitMoreWrites();
       assertMixed(order);
 
       replace(order.get(1));
       load.awaitMoreWrites();
-      assertThat(order.getFirst().leads()).as("older members follow a new one").isTrue();
+      assertThat(order.getFirst().isLeader()).as("older members follow a new one").isTrue();
       assertMixed(order);
 
       replace(order.getLast());
       load.awaitMoreWrites();
-      for (Member member : order) {
-        awaitLevel(member, NEXT_LEVEL);
+      for (ClusterMember member : order) {
+        await("the next feature level").until(() -> level(member) == NEXT_LEVEL);
       }
       load.finish();
       KeyHash.assertEqualOn(order);
@@ -135,18 +126,18 @@ class UpgradeTest {
     }
   }
 
-  private void replace(Member member) throws Exception {
+  private void replace(ClusterMember member) throws Exception {
     assertThat(member.process().terminate()).isEqualTo(SIGTERM_STATUS);
-    member.startAs(nextVersion, CHECKS);
-    member.process().awaitHealthy();
+    member.setCommand(nextVersion);
+    member.restart();
   }
 
-  private static void assertMixed(List<Member> order) throws Exception {
+  private static void assertMixed(List<ClusterMember> order) throws Exception {
     assertSameKeys(order);
     assertThat(level(order.getFirst())).isEqualTo(NEXT_LEVEL - 1);
   }
 
-  private static void assertSameKeys(List<Member> members) {
+  private static void assertSameKeys(List<ClusterMember> members) {
     RangeRequest everything =
         RangeRequest.newBuilder()
             .setKey(ZERO)
@@ -155,25 +146,13 @@ class UpgradeTest {
             .build();
     List<KeyValue> expected = members.getFirst().kv().range(everything).getKvsList();
     assertThat(expected).isNotEmpty();
-    for (Member member : members) {
-      assertThat(member.kv().range(everything).getKvsList())
-          .as(member.place().name())
-          .isEqualTo(expected);
-    }
-  }
-
-  private static void awaitLevel(Member member, int wanted) throws Exception {
-    long deadlineNanos = System.nanoTime() + ENOUGH.toNanos();
-    while (level(member) != wanted) {
-      assertThat(System.nanoTime()).as("the level rises").isLessThan(deadlineNanos);
-      TimeUnit.MILLISECONDS.sleep(50);
+    for (ClusterMember member : members) {
+      assertThat(member.kv().range(everything).getKvsList()).as(member.name()).isEqualTo(expected);
     }
   }
 
   /// The feature level of the cluster as the member reports it.
-  private static int level(Member member) throws Exception {
-    Matcher found = LEVEL.matcher(member.page("/metrics"));
-    assertThat(found.find()).isTrue();
-    return Integer.parseInt(found.group(1));
+  private static int level(ClusterMember member) throws Exception {
+    return (int) member.process().metric("kvorum_cluster_feature_level");
   }
 }

@@ -12,7 +12,6 @@ import io.kvorum.client.ClientException;
 import io.kvorum.client.Put;
 import io.kvorum.client.WatchListener;
 import io.kvorum.client.WatchSpec;
-import io.kvorum.e2e.cluster.PlainCluster.Member;
 import io.kvorum.proto.auth.Permission;
 import io.kvorum.proto.etcd.AuthGrpc;
 import io.kvorum.proto.etcd.AuthenticateRequest;
@@ -50,14 +49,14 @@ class UsersInClusterTest {
 
   @TempDir private Path directory;
   private final List<Client> clients = new ArrayList<>();
-  private PlainCluster cluster;
+  private Cluster cluster;
 
   /// Uses all members.
   private Client root;
 
   @BeforeEach
   void start() throws IOException {
-    cluster = PlainCluster.start(directory, SHORT_LOG, "--bcrypt-cost=4");
+    cluster = Cluster.start(directory, SHORT_LOG, "--bcrypt-cost=4");
     root = client("root", cluster.members());
     Auth auth = root.auth();
     auth.addUser("root", "root").join();
@@ -83,9 +82,9 @@ class UsersInClusterTest {
         .build();
   }
 
-  private Client client(String user, List<Member> members) {
+  private Client client(String user, List<ClusterMember> members) {
     Client client =
-        Client.builder(members.stream().map(Member::endpoint).toArray(String[]::new))
+        Client.builder(members.stream().map(ClusterMember::endpoint).toArray(String[]::new))
             .credentials(user, user)
             .sendSecretsUnencrypted()
             .callTimeout(PATIENCE)
@@ -94,7 +93,7 @@ class UsersInClusterTest {
     return client;
   }
 
-  private Member leader() {
+  private ClusterMember leader() {
     return cluster.members().stream()
         .filter(
             member -> {
@@ -105,7 +104,7 @@ class UsersInClusterTest {
         .orElseThrow();
   }
 
-  private StatusResponse status(Member member) {
+  private StatusResponse status(ClusterMember member) {
     return client("root", List.of(member)).maintenance().status().join();
   }
 
@@ -114,27 +113,28 @@ class UsersInClusterTest {
   /// when it led (etcd 13205, 14571, 14648).
   @Test
   void usersChange_whileMembersRestart_allMembersKnowThemAndDecideAlike() throws Exception {
-    Member leader = leader();
-    Member behind =
+    ClusterMember leader = leader();
+    ClusterMember behind =
         cluster.members().stream().filter(member -> member != leader).findFirst().orElseThrow();
-    List<Member> others = cluster.members().stream().filter(member -> member != behind).toList();
+    List<ClusterMember> others =
+        cluster.members().stream().filter(member -> member != behind).toList();
     try (Changes changes = new Changes(root, client("alice", cluster.members()))) {
       changes.awaitMore();
-      behind.process().kill();
+      behind.kill();
       changes.awaitMore();
-      for (Member other : others) { // may drop the log only up to the state that is durable
+      for (ClusterMember other : others) { // may drop the log only up to the state that is durable
         client("root", List.of(other)).maintenance().defragment().join();
       }
       changes.awaitMore();
-      behind.startAgain();
+      behind.restart();
       changes.awaitMore();
       assertThat(leader.process().terminate()).isEqualTo(SIGTERM_STATUS);
       changes.awaitMore();
-      leader.startAgain();
+      leader.restart();
       changes.awaitMore();
     }
 
-    assertThat(Files.readString(behind.place().output())).contains("installed snapshot");
+    assertThat(Files.readString(behind.logFile())).contains("installed snapshot");
     assertAlike();
     client("root", List.of(leader()))
         .maintenance()
@@ -149,10 +149,10 @@ class UsersInClusterTest {
   /// Checks that all members store the same, and let Alice do what she may.
   private void assertAlike() {
     List<String> stored = new ArrayList<>();
-    for (Member member : cluster.members()) {
-      client("alice", List.of(member)).kv().put("a/" + member.place().name(), "v").join();
+    for (ClusterMember member : cluster.members()) {
+      client("alice", List.of(member)).kv().put("a/" + member.name(), "v").join();
     }
-    for (Member member : cluster.members()) {
+    for (ClusterMember member : cluster.members()) {
       Auth auth = client("root", List.of(member)).auth(); // answers when all is applied
       stored.add(
           "revision %d, %s, %s, hash %08x"
@@ -167,8 +167,8 @@ class UsersInClusterTest {
 
   /// The hash of everything that the member stores: keys, leases, users with their passwords, and
   /// roles.
-  private static int hashOf(Member member) {
-    Channel channel = member.kv().getChannel();
+  private static int hashOf(ClusterMember member) {
+    Channel channel = member.channel();
     Metadata headers = new Metadata();
     headers.put(
         Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER),
@@ -258,8 +258,9 @@ class UsersInClusterTest {
   /// In etcd, a watch goes on when its user has lost the right to read.
   @Test
   void watchOfAUser_leaderKilledAndThenRightRevoked_endsBeforeTheNextEvent() throws Exception {
-    Member leader = leader();
-    List<Member> others = cluster.members().stream().filter(member -> member != leader).toList();
+    ClusterMember leader = leader();
+    List<ClusterMember> others =
+        cluster.members().stream().filter(member -> member != leader).toList();
     Seen seen = new Seen();
     var watcher =
         client("alice", List.of(others.getFirst())).watch().watch(WatchSpec.prefix("a/"), seen);
@@ -267,7 +268,7 @@ class UsersInClusterTest {
     root.kv().put("a/1", "v").join();
     assertThat(seen.next()).isEqualTo("a/1");
 
-    leader.process().kill();
+    leader.kill();
     root.kv().get("a/1").join(); // is answered once there is another leader
     root.kv().put("a/2", "v").join();
     assertThat(seen.next()).isEqualTo("a/2");

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.grpc.ManagedChannel;
-import io.grpc.netty.NettyChannelBuilder;
 import io.kvorum.e2e.PowerFailure;
+import io.kvorum.e2e.Processes;
 import io.kvorum.e2e.ServerProcess;
 import io.kvorum.proto.etcd.HashKVRequest;
 import io.kvorum.proto.etcd.HashKVResponse;
@@ -54,7 +54,7 @@ class CrashTest {
 
   @Test
   void loadedServer_killedAgainAndAgain_losesNothingAcknowledged() throws Exception {
-    var compiler = ServerProcess.program("gcc");
+    var compiler = Processes.find("gcc");
     assumeTrue(compiler.isPresent(), "needs a C compiler: install gcc");
     Path data = Files.createDirectory(directory.resolve("data"));
     PowerFailure power = PowerFailure.prepare(compiler.orElseThrow(), directory, data);
@@ -140,7 +140,7 @@ class CrashTest {
   }
 
   private static ManagedChannel channel(ServerProcess server) {
-    return NettyChannelBuilder.forTarget(server.endpoint()).usePlaintext().build();
+    return server.newChannel();
   }
 
   private void record() throws Exception {

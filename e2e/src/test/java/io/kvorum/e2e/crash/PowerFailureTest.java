@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.kvorum.e2e.PowerFailure;
-import io.kvorum.e2e.ServerProcess;
+import io.kvorum.e2e.Processes;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -25,7 +25,7 @@ class PowerFailureTest {
   /// Runs the program on a file of [#OLD_BYTES] bytes and lets a power failure follow, [#TRIES]
   /// times. Returns the size of the file after each.
   private long[] sizesAfter(String... program) throws Exception {
-    Optional<Path> compiler = ServerProcess.program("gcc");
+    Optional<Path> compiler = Processes.find("gcc");
     assumeTrue(compiler.isPresent(), "needs a C compiler: install gcc");
     PowerFailure power = PowerFailure.prepare(compiler.orElseThrow(), work, root);
     Path file = root.resolve("file");

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.kvorum.e2e.EtcdPrograms;
+import io.kvorum.e2e.Processes;
 import io.kvorum.e2e.Seeds;
-import io.kvorum.e2e.ServerProcess;
 import io.kvorum.e2e.differential.LeaseScript.Ids;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
@@ -89,7 +89,7 @@ class DifferentialTest {
   /// Compares with the etcd of Debian. Many clients and scripts were written for its version.
   @Test
   void etcd34_wholeScript_answersAlikeBesideWhatChangedSince() throws Exception {
-    assumeTrue(ServerProcess.program("etcd").isPresent(), "install etcd-server");
+    assumeTrue(Processes.find("etcd").isPresent(), "install etcd-server");
     try (ServerPair servers = ServerPair.start(Program.ETCD_3_4, Program.KVORUM)) {
       DifferentialRun run = new DifferentialRun(2, Ids.BY_CLIENT, servers);
 

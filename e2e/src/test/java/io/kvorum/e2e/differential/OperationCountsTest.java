@@ -11,10 +11,6 @@ import io.kvorum.proto.etcd.PutRequest;
 import io.kvorum.proto.etcd.RangeRequest;
 import io.kvorum.proto.etcd.RequestOp;
 import io.kvorum.proto.etcd.TxnRequest;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -32,11 +28,10 @@ class OperationCountsTest {
   @Test
   void readsAndWrites_alone_andInTransactions_areCountedAsInEtcd() throws Exception {
     assumeTrue(EtcdPrograms.find("etcd").isPresent(), EtcdPrograms.REMEDY);
-    try (ServerPair pair = ServerPair.start();
-        HttpClient http = HttpClient.newHttpClient()) {
+    try (ServerPair pair = ServerPair.start()) {
       LockStep servers = new LockStep(pair, "operations that are counted");
-      Map<String, Integer> kvorumBefore = counts(http, pair.subjectProcess());
-      Map<String, Integer> etcdBefore = counts(http, pair.referenceProcess()); // with health checks
+      Map<String, Integer> kvorumBefore = counts(pair.subjectProcess());
+      Map<String, Integer> etcdBefore = counts(pair.referenceProcess()); // with health checks
       for (Command command :
           List.of(
               new Command.Put(put("k")),
@@ -51,9 +46,9 @@ class OperationCountsTest {
         servers.exchange(command);
       }
 
-      Map<String, Integer> counted = since(kvorumBefore, counts(http, pair.subjectProcess()));
+      Map<String, Integer> counted = since(kvorumBefore, counts(pair.subjectProcess()));
 
-      assertThat(counted).isEqualTo(since(etcdBefore, counts(http, pair.referenceProcess())));
+      assertThat(counted).isEqualTo(since(etcdBefore, counts(pair.referenceProcess())));
       assertThat(counted).containsEntry("etcd_mvcc_range_total", 8);
     }
   }
@@ -73,16 +68,12 @@ class OperationCountsTest {
     return new Command.Txn(TxnRequest.newBuilder().addAllSuccess(List.of(operations)).build());
   }
 
-  private static Map<String, Integer> counts(HttpClient http, ServerProcess server)
-      throws Exception {
-    String page =
-        http.send(
-                HttpRequest.newBuilder(URI.create("http://" + server.endpoint() + "/metrics"))
-                    .build(),
-                HttpResponse.BodyHandlers.ofString())
-            .body();
+  private static Map<String, Integer> counts(ServerProcess server) throws Exception {
+
     Map<String, Integer> counts = new TreeMap<>();
-    page.lines()
+    server
+        .get("/metrics")
+        .lines()
         .filter(line -> line.matches("etcd_mvcc_(put|delete|range|txn)_total .*"))
         .map(line -> line.split(" ", 2))
         .forEach(sample -> counts.put(sample[0], Double.valueOf(sample[1]).intValue()));

@@ -1,5 +1,6 @@
 package io.kvorum.e2e.differential;
 
+import io.kvorum.e2e.Processes;
 import io.kvorum.e2e.ServerKind;
 import io.kvorum.e2e.ServerProcess;
 import java.io.IOException;
@@ -25,7 +26,7 @@ enum Program {
         switch (this) {
           case KVORUM -> ServerKind.KVORUM.command();
           case ETCD -> ServerKind.ETCD.command();
-          case ETCD_3_4 -> List.of(ServerProcess.program("etcd").orElseThrow().toString());
+          case ETCD_3_4 -> List.of(Processes.find("etcd").orElseThrow().toString());
         };
     return ServerProcess.start(command, directory, flags);
   }

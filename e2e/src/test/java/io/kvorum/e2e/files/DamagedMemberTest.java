@@ -7,7 +7,6 @@ import static org.awaitility.Awaitility.await;
 import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
-import io.grpc.netty.NettyChannelBuilder;
 import io.kvorum.client.Client;
 import io.kvorum.e2e.Ports;
 import io.kvorum.e2e.ServerKind;
@@ -52,7 +51,7 @@ class DamagedMemberTest {
   void startDamaged() throws IOException {
     try (ServerProcess intact = ServerProcess.kvorum(directory, "--snapshot-catchup-entries=1");
         Client client = Client.of(intact.endpoint())) {
-      channel = NettyChannelBuilder.forTarget(intact.endpoint()).usePlaintext().build();
+      channel = intact.newChannel();
       // Merging two overlapping files leaves one that RocksDB does not rewrite by itself.
       putLargeAndDefragment(client, "a", "n");
       var _ = client.kv().put("m", VALUE).join();
@@ -64,9 +63,9 @@ class DamagedMemberTest {
           damage(file);
         }
       }
-      member = intact.again();
+      member = intact.restart();
     }
-    channel = NettyChannelBuilder.forTarget(member.endpoint()).usePlaintext().build();
+    channel = member.newChannel();
   }
 
   private void putLargeAndDefragment(Client client, String... keys) {
@@ -94,7 +93,7 @@ class DamagedMemberTest {
 
   private void assertStopsWithFileAndRemedy() throws Exception {
     assertThat(member.awaitExit(LIMIT)).isEqualTo(74);
-    assertThat(Files.readAllLines(member.output()))
+    assertThat(Files.readAllLines(member.logFile()))
         .filteredOn(line -> line.contains("storage failed, the member stops"))
         .singleElement()
         .asString()
@@ -154,7 +153,7 @@ class DamagedMemberTest {
       Path received = home.resolve("data/member/snap");
       await().atMost(LIMIT).until(() -> hasDiscardedSnapshot(joiner, received));
       assertThat(joiner.isAlive()).isTrue();
-      assertThat(joiner.output())
+      assertThat(joiner.logFile())
           .content()
           .contains("checksum")
           .doesNotContain("installed snapshot");
@@ -165,7 +164,7 @@ class DamagedMemberTest {
   private static boolean hasDiscardedSnapshot(ServerProcess joiner, Path received)
       throws IOException {
     try (Stream<Path> files = Files.list(received)) {
-      return files.findAny().isEmpty() && Files.readString(joiner.output()).contains("checksum");
+      return files.findAny().isEmpty() && Files.readString(joiner.logFile()).contains("checksum");
     }
   }
 }

@@ -6,10 +6,10 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.kvorum.client.Client;
 import io.kvorum.e2e.EtcdPrograms;
+import io.kvorum.e2e.Processes;
 import io.kvorum.e2e.ServerKind;
 import io.kvorum.e2e.ServerProcess;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -31,11 +31,11 @@ class EtcdRollbackTest {
 
   /// Tries the current etcd, and the one on the PATH if there is one.
   private void assertEtcdRefuses(Path home, String... flags) throws IOException {
-    for (Optional<Path> etcd : List.of(EtcdPrograms.find("etcd"), ServerProcess.program("etcd"))) {
+    for (Optional<Path> etcd : List.of(EtcdPrograms.find("etcd"), Processes.find("etcd"))) {
       if (etcd.isPresent()) {
         assertThatThrownBy(
                 () -> ServerProcess.start(List.of(etcd.get().toString()), home, flags).close())
-            .hasMessageContaining("server ended with status")
+            .hasMessageContaining("server exited with status")
             .hasMessageContaining("kvorum.wal");
       }
     }
@@ -64,7 +64,7 @@ class EtcdRollbackTest {
       assertEtcdRefuses(directory, walDir);
       assertEtcdRefuses(directory);
 
-      assertHasKey(member.again());
+      assertHasKey(member.restart());
     }
   }
 
@@ -75,23 +75,18 @@ class EtcdRollbackTest {
     try (ServerProcess member = ServerProcess.kvorum(directory)) {
       put(member);
       String etcdctl = EtcdPrograms.find("etcdctl").orElseThrow().toString();
-      run(List.of(etcdctl, "--endpoints=" + member.endpoint(), "snapshot", "save", backup));
+      Processes.run(
+          List.of(etcdctl, "--endpoints=" + member.endpoint(), "snapshot", "save", backup));
       member.kill();
       List<String> restore = ServerKind.restore();
       restore.addAll(List.of(backup, "--data-dir=" + restored.resolve("default.etcd")));
-      run(restore);
+      Processes.run(restore);
 
       assertEtcdRefuses(directory);
       assertEtcdRefuses(restored);
 
-      assertHasKey(member.again());
+      assertHasKey(member.restart());
       assertHasKey(ServerProcess.kvorum(restored));
     }
-  }
-
-  private static void run(List<String> command) throws IOException, InterruptedException {
-    Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
-    String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-    assertThat(process.waitFor()).as(output).isZero();
   }
 }

@@ -69,7 +69,7 @@ class FileModesTest {
                 "--listen-client-urls=%s,https://127.0.0.1:%d,unix://%s"
                     .formatted(plain, Ports.free(), socket)))) {
       server.awaitHealthy();
-      while (!Files.readString(server.output()).contains("wrote a backup")) {
+      while (!Files.readString(server.logFile()).contains("wrote a backup")) {
         assertThat(server.isAlive()).isTrue();
         Thread.sleep(20);
       }

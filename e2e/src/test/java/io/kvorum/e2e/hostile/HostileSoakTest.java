@@ -87,7 +87,7 @@ class HostileSoakTest {
 
   private void soak(Testbed testbed, Duration duration) throws Exception {
     List<Long> terms = testbed.terms();
-    System.out.printf("the leader is n%d%n", testbed.members().indexOf(testbed.leader()));
+    System.out.printf("the leader is n%d%n", testbed.members().indexOf(testbed.leader()) + 1);
     for (Member member : testbed.members()) {
       clients.add(new WellBehavedClient(testbed, member, LEASE_TTL).start());
     }
@@ -156,7 +156,7 @@ class HostileSoakTest {
       Member member = testbed.members().get(i);
       System.out.printf(
           "n%d: %s, worst latencies in ms: %s%n",
-          i,
+          i + 1,
           member.process().isAlive()
               ? "peak RSS " + (member.peakResidentBytes() >> 20) + " MiB"
               : "exited",

@@ -5,10 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.e2e.Authority;
 import io.kvorum.e2e.CertificateFiles;
-import io.kvorum.e2e.Ports;
 import io.kvorum.e2e.ServerProcess;
-import io.kvorum.e2e.cluster.PlainCluster;
-import io.kvorum.e2e.cluster.PlainCluster.Place;
+import io.kvorum.e2e.cluster.Cluster;
+import io.kvorum.e2e.cluster.ClusterMember;
 import io.kvorum.proto.auth.Permission;
 import io.kvorum.proto.etcd.AuthEnableRequest;
 import io.kvorum.proto.etcd.AuthRoleAddRequest;
@@ -20,11 +19,9 @@ import io.kvorum.proto.etcd.StatusRequest;
 import io.kvorum.proto.etcd.StatusResponse;
 import java.io.IOException;
 import java.net.URI;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.EnumMap;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -41,7 +38,7 @@ final class Testbed implements AutoCloseable {
   private static final int ELECTION_TIMEOUT_MILLIS =
       Integer.getInteger("kvorum.hostile.electionTimeout", 3_000);
 
-  private final PlainCluster cluster;
+  private final Cluster cluster;
   private final List<Member> members = new ArrayList<>();
   private final Map<User, String> tokens = new EnumMap<>(User.class);
 
@@ -75,10 +72,7 @@ final class Testbed implements AutoCloseable {
     }
 
     long peakResidentBytes() throws IOException {
-      return Files.readAllLines(Path.of("/proc/" + process.pid() + "/status")).stream()
-          .filter(line -> line.startsWith("VmHWM:"))
-          .mapToLong(line -> Long.parseLong(line.replaceAll("\\D", "")) << 10)
-          .sum();
+      return process.peakResidentBytes();
     }
   }
 
@@ -94,41 +88,34 @@ final class Testbed implements AutoCloseable {
     }
   }
 
-  private Testbed(PlainCluster cluster) {
+  private Testbed(Cluster cluster) {
     this.cluster = cluster;
   }
 
   static Testbed start(Path directory, Options options, Dataset... datasets) throws IOException {
     CertificateFiles tls =
         new Authority("ca").issueTo(directory.resolve("tls"), "server", "127.0.0.1");
-    List<Place> places = new ArrayList<>();
-    Map<Place, Integer> tlsPorts = new HashMap<>();
-    for (int i = 0; i < options.size(); i++) {
-      places.add(Place.of(directory, "n" + i));
-      tlsPorts.put(places.getLast(), Ports.free());
-    }
+
     long memoryBytes = (long) options.memoryMib() << 20;
-    Testbed testbed =
-        new Testbed(
-            PlainCluster.start(
-                launcher(options),
-                places,
-                place ->
-                    new String[] {
-                      "--listen-client-urls=%s,https://127.0.0.1:%d"
-                          .formatted(place.clientUrl(), tlsPorts.get(place)),
-                      "--cert-file=" + tls.certificate(),
-                      "--key-file=" + tls.key(),
-                      "--election-timeout=" + ELECTION_TIMEOUT_MILLIS,
-                      "--bcrypt-cost=" + options.bcryptCost(),
-                      "--auth-token-ttl=86400",
-                      "--auto-compaction-retention=1m",
-                      "--kvorum-storage-memory-bytes=" + memoryBytes / 8,
-                      "--kvorum-read-memory-bytes=" + memoryBytes / 8,
-                      "--kvorum-network-memory-bytes=" + memoryBytes / 16
-                    }));
+    Cluster cluster =
+        Cluster.builder(directory)
+            .command(launcher(options))
+            .size(options.size())
+            .extraTlsPort()
+            .flags(
+                "--cert-file=" + tls.certificate(),
+                "--key-file=" + tls.key(),
+                "--election-timeout=" + ELECTION_TIMEOUT_MILLIS,
+                "--bcrypt-cost=" + options.bcryptCost(),
+                "--auth-token-ttl=86400",
+                "--auto-compaction-retention=1m",
+                "--kvorum-storage-memory-bytes=" + memoryBytes / 8,
+                "--kvorum-read-memory-bytes=" + memoryBytes / 8,
+                "--kvorum-network-memory-bytes=" + memoryBytes / 16)
+            .start();
+    Testbed testbed = new Testbed(cluster);
     try {
-      testbed.setUp(tlsPorts, datasets);
+      testbed.setUp(datasets);
       return testbed;
     } catch (RuntimeException e) {
       testbed.close();
@@ -147,14 +134,14 @@ final class Testbed implements AutoCloseable {
         "server");
   }
 
-  private void setUp(Map<Place, Integer> tlsPorts, Dataset... datasets) {
-    int port = cluster.members().getFirst().process().clientPort();
+  private void setUp(Dataset... datasets) {
+    int port = cluster.member(0).clientPort();
     try (Session session = new Session(port, Optional.empty())) {
       long clusterId = status(session).getHeader().getClusterId();
-      for (PlainCluster.Member member : cluster.members()) {
-        int tlsPort = tlsPorts.getOrDefault(member.place(), 0);
-        int peerPort = URI.create(member.place().peerUrl()).getPort();
-        members.add(new Member(member.process(), tlsPort, peerPort, clusterId));
+      for (ClusterMember member : cluster.members()) {
+
+        int peerPort = URI.create(member.peerUrl()).getPort();
+        members.add(new Member(member.process(), member.tlsPort(), peerPort, clusterId));
       }
       for (Dataset dataset : datasets) {
         dataset.load(session);
@@ -226,7 +213,7 @@ final class Testbed implements AutoCloseable {
   }
 
   private StatusResponse status(Member member) {
-    assertThat(member.process().isAlive()).as("n%d is alive", members.indexOf(member)).isTrue();
+    assertThat(member.process().isAlive()).as("n%d is alive", members.indexOf(member) + 1).isTrue();
     try (Session root = connect(member, User.ROOT)) {
       return status(root);
     }

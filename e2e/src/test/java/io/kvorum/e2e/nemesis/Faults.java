@@ -49,7 +49,7 @@ final class Faults {
       case TERMINATE -> terminate(oneOrLeader());
       case REPLACE -> replace(oneOrLeader());
       case PAUSE -> pause(oneOrLeader());
-      case ISOLATE -> ofNetwork(kind, network.isolate(oneOrLeader().index()));
+      case ISOLATE -> ofNetwork(kind, network.isolate(cluster.members().indexOf(oneOrLeader())));
       case SPLIT -> ofNetwork(kind, network.split());
       case ONE_WAY -> ofNetwork(kind, network.oneWay());
       case BRIDGE -> ofNetwork(kind, network.bridge());
@@ -110,7 +110,7 @@ final class Faults {
   }
 
   private static Fault terminate(ClusterMember victim) throws IOException, InterruptedException {
-    if (!victim.terminate(TERMINATION_LIMIT)) {
+    if (victim.isRunning() && !victim.process().terminate(TERMINATION_LIMIT)) {
       throw new IOException(victim.name() + " has not ended on SIGTERM in " + TERMINATION_LIMIT);
     }
     return new Fault(FaultKind.TERMINATE, List.of(victim), victim::start);
@@ -121,7 +121,7 @@ final class Faults {
   private Fault replace(ClusterMember victim) throws IOException, InterruptedException {
     replaced = Optional.of(victim);
     if (membership.remove(victim.peerUrl(), REMOVAL_PATIENCE)) {
-      victim.leave(REMOVED_PATIENCE);
+      victim.decommission(REMOVED_PATIENCE);
     }
     return new Fault(FaultKind.REPLACE, List.of(victim), () -> {});
   }
@@ -136,16 +136,16 @@ final class Faults {
     }
     ClusterMember member = replaced.get();
     replaced = Optional.empty();
-    if (!member.isOut()) {
+    if (!member.isDecommissioned()) {
       if (!membership.remove(member.peerUrl(), CALM_PATIENCE)) {
         return Optional.of(member.name() + " cannot be removed");
       }
-      member.leave(REMOVED_PATIENCE);
+      member.decommission(REMOVED_PATIENCE);
     }
     if (!membership.add(member.peerUrl(), CALM_PATIENCE)) {
       return Optional.of(member.name() + " cannot be added again");
     }
-    member.joinAgain();
+    member.recommission();
     member.start();
     try {
       member.awaitHealthy();

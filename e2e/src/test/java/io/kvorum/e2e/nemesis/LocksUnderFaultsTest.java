@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.grpc.ManagedChannel;
 import io.kvorum.client.Client;
 import io.kvorum.e2e.Seeds;
-import io.kvorum.e2e.ServerKind;
 import io.kvorum.e2e.cluster.Cluster;
 import io.kvorum.e2e.nemesis.LockReferee.Taken;
 import io.kvorum.e2e.proxy.TcpProxy;
@@ -71,7 +70,7 @@ class LocksUnderFaultsTest {
 
   @Test
   void oneLock_wantedByFifty_passesInOrderWhateverFails() throws Exception {
-    try (Cluster cluster = Cluster.start(Cluster.Settings.of(ServerKind.KVORUM, 3, directory))) {
+    try (Cluster cluster = Cluster.builder(directory).proxied().start()) {
       List<TcpProxy> proxies = new ArrayList<>();
       for (String endpoint : cluster.endpoints()) {
         int port = Integer.parseInt(endpoint.substring(endpoint.lastIndexOf(':') + 1));

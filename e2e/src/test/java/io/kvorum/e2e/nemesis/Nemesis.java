@@ -113,8 +113,8 @@ final class Nemesis {
         .filter(fault -> fault.kind().mayEndMember())
         .forEach(fault -> excused.addAll(fault.victims()));
     for (ClusterMember member : cluster.members()) {
-      if (member.hasEndedByItself() && !excused.contains(member)) {
-        violations.add(member.name() + " has ended by itself, see " + member.output());
+      if (member.process().hasExitedUnexpectedly() && !excused.contains(member)) {
+        violations.add(member.name() + " has ended by itself, see " + member.logFile());
       }
       member.start();
     }

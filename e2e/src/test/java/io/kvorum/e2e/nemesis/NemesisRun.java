@@ -3,10 +3,11 @@ package io.kvorum.e2e.nemesis;
 import io.kvorum.e2e.Authority;
 import io.kvorum.e2e.CertificateFiles;
 import io.kvorum.e2e.Directories;
+import io.kvorum.e2e.Processes;
 import io.kvorum.e2e.ServerKind;
-import io.kvorum.e2e.ServerProcess;
 import io.kvorum.e2e.SmallDisk;
 import io.kvorum.e2e.cluster.Cluster;
+import io.kvorum.e2e.cluster.ClusterBuilder;
 import io.kvorum.e2e.cluster.ClusterMember;
 import io.kvorum.e2e.history.Committed;
 import io.kvorum.e2e.history.HistoryCheck;
@@ -22,7 +23,6 @@ import java.util.Deque;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalInt;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.stream.Stream;
@@ -95,7 +95,7 @@ final class NemesisRun {
 
   private Optional<Path> compiler() {
     return switch (settings.kind()) {
-      case KVORUM -> ServerProcess.program("gcc");
+      case KVORUM -> Processes.find("gcc");
       case ETCD -> Optional.empty();
     };
   }
@@ -117,20 +117,22 @@ final class NemesisRun {
   private Report run() throws IOException, InterruptedException {
     Optional<Authority> authority =
         settings.isEncrypted() ? Optional.of(new Authority("nemesis")) : Optional.empty();
-    Cluster.Settings members =
-        new Cluster.Settings(
-            settings.kind(),
-            settings.members(),
-            directory,
-            hasDisks ? OptionalInt.of(DISK_MEBIBYTES) : OptionalInt.empty(),
-            compiler(),
-            authority,
-            flags());
+    ClusterBuilder builder =
+        Cluster.builder(directory)
+            .server(settings.kind())
+            .size(settings.members())
+            .proxied()
+            .flags(flags());
+    if (hasDisks) {
+      builder.diskMebibytes(DISK_MEBIBYTES);
+    }
+    compiler().ifPresent(builder::processFaults);
+    authority.ifPresent(builder::tls);
     Optional<CertificateFiles> user =
         authority.isPresent()
             ? Optional.of(authority.get().issueTo(directory.resolve("user"), "user"))
             : Optional.empty();
-    try (Cluster cluster = Cluster.start(members)) {
+    try (Cluster cluster = builder.start()) {
       return run(cluster, new Access(cluster.endpoints(), user));
     }
   }
@@ -171,7 +173,7 @@ final class NemesisRun {
   private static long snapshots(Cluster cluster) throws IOException {
     long installed = 0;
     for (ClusterMember member : cluster.members()) {
-      try (Stream<String> lines = Files.lines(member.output())) {
+      try (Stream<String> lines = Files.lines(member.logFile())) {
         installed += lines.filter(line -> line.contains(SNAPSHOT_INSTALLED)).count();
       }
     }

@@ -1,7 +1,7 @@
 package io.kvorum.e2e.restore;
 
 import com.google.protobuf.ByteString;
-import io.grpc.ManagedChannel;
+import io.grpc.Channel;
 import io.grpc.stub.StreamObserver;
 import io.kvorum.proto.etcd.AuthGrpc;
 import io.kvorum.proto.etcd.AuthRoleAddRequest;
@@ -31,11 +31,11 @@ final class RandomChanges {
   private static final int IN_FLIGHT = 64;
 
   private final SplittableRandom random;
-  private final ManagedChannel channel;
+  private final Channel channel;
   private long compacted = -1;
   private int firstLease = 1; // those before it are revoked
 
-  RandomChanges(ManagedChannel channel, long seed) {
+  RandomChanges(Channel channel, long seed) {
     this.channel = channel;
     this.random = new SplittableRandom(seed);
   }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.google.protobuf.ByteString;
+import io.grpc.Channel;
 import io.grpc.Grpc;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
@@ -11,10 +12,12 @@ import io.grpc.stub.StreamObserver;
 import io.kvorum.e2e.Directories;
 import io.kvorum.e2e.EtcdPrograms;
 import io.kvorum.e2e.Ports;
+import io.kvorum.e2e.Processes;
 import io.kvorum.e2e.Seeds;
 import io.kvorum.e2e.ServerKind;
 import io.kvorum.e2e.ServerProcess;
-import io.kvorum.e2e.cluster.PlainCluster;
+import io.kvorum.e2e.cluster.Cluster;
+import io.kvorum.e2e.cluster.ClusterMember;
 import io.kvorum.proto.etcd.AuthGrpc;
 import io.kvorum.proto.etcd.AuthUserGetRequest;
 import io.kvorum.proto.etcd.AuthUserListRequest;
@@ -81,10 +84,10 @@ class RestoreFromEtcdTest {
           ServerProcess.start(
               List.of(etcd.toString()), Files.createDirectory(directory.resolve("source")));
       opened.add(source);
-      ManagedChannel original = channel(source, opened);
+      Channel original = channel(source, opened);
       RandomChanges random = new RandomChanges(original, seed);
       random.make(changes);
-      run(
+      Processes.run(
           List.of(
               etcdctl.get().toString(),
               "--endpoints=" + source.endpoint(),
@@ -92,7 +95,7 @@ class RestoreFromEtcdTest {
               "save",
               file.toString()));
       killRestores(file, directory);
-      List<ManagedChannel> restored = restore(file, directory, opened);
+      List<Channel> restored = restore(file, directory, opened);
       assertSameKeys(original, restored, random);
       assertThat(events(restored.getFirst(), random.compacted() + 1))
           .isEqualTo(events(original, random.compacted() + 1));
@@ -130,16 +133,16 @@ class RestoreFromEtcdTest {
         try (ServerProcess server =
             ServerProcess.spawn(ServerKind.KVORUM, output, Map.of(), port, flags)) {
           assertThat(server.awaitExit(Duration.ofMinutes(1))).isEqualTo(1);
-          assertThat(server.output()).content().contains("a restore was interrupted");
+          assertThat(server.logFile()).content().contains("a restore was interrupted");
         }
       }
     }
-    run(command);
+    Processes.run(command);
     assertThat(data.resolve("member")).isDirectory();
     assertThat(data.resolve("restoring")).doesNotExist();
   }
 
-  private static ManagedChannel channel(ServerProcess server, List<AutoCloseable> opened) {
+  private static Channel channel(ServerProcess server, List<AutoCloseable> opened) {
     ManagedChannel channel =
         Grpc.newChannelBuilder(server.endpoint(), InsecureChannelCredentials.create())
             .maxInboundMessageSize(256 << 20)
@@ -148,55 +151,28 @@ class RestoreFromEtcdTest {
     return channel;
   }
 
-  private static void run(List<String> command) throws Exception {
-    assertThat(new ProcessBuilder(command).inheritIO().start().waitFor())
-        .as("%s", command)
-        .isZero();
-  }
-
   /// Restores all members one after the other, and starts them.
-  private static List<ManagedChannel> restore(Path file, Path directory, List<AutoCloseable> opened)
+  private static List<Channel> restore(Path file, Path directory, List<AutoCloseable> opened)
       throws Exception {
-    List<String> peers = new ArrayList<>();
-    List<String> founders = new ArrayList<>();
-    for (int i = 0; i < MEMBERS; i++) {
-      peers.add("http://127.0.0.1:" + Ports.free());
-      founders.add("n" + i + "=" + peers.get(i));
-    }
-    List<ServerProcess> servers = new ArrayList<>();
-    for (int i = 0; i < MEMBERS; i++) {
-      List<String> identity =
-          List.of(
-              "--name=n" + i,
-              "--data-dir=" + directory.resolve("n" + i),
-              "--initial-cluster=" + String.join(",", founders),
-              "--initial-advertise-peer-urls=" + peers.get(i));
+    Cluster cluster = Cluster.builder(directory).size(MEMBERS).stableLeader().build();
+    opened.add(cluster);
+    for (ClusterMember member : cluster.members()) {
       List<String> command = ServerKind.restore();
       command.add(file.toString());
-      command.addAll(identity);
-      run(command);
-      int port = Ports.free();
-      List<String> flags = new ArrayList<>(identity);
-      flags.add(PlainCluster.LONG_ELECTION_TIMEOUT);
-      flags.add("--listen-peer-urls=" + peers.get(i));
-      flags.add("--listen-client-urls=http://127.0.0.1:" + port);
-      flags.add("--advertise-client-urls=http://127.0.0.1:" + port);
-      Path output = Files.createDirectory(directory.resolve("output-" + i));
-      servers.add(ServerProcess.spawn(ServerKind.KVORUM, output, Map.of(), port, flags));
-      opened.add(servers.getLast());
+      command.addAll(
+          List.of(
+              "--name=" + member.name(),
+              "--data-dir=" + member.dataDirectory(),
+              "--initial-advertise-peer-urls=" + member.peerUrl(),
+              Cluster.initialClusterFlag(cluster.members())));
+      Processes.run(command);
     }
-    List<ManagedChannel> channels = new ArrayList<>();
-    for (ServerProcess server : servers) {
-      server.awaitHealthy();
-      channels.add(channel(server, opened));
-    }
-    return channels;
+    return cluster.start().members().stream().map(ClusterMember::channel).toList();
   }
 
-  private void assertSameKeys(
-      ManagedChannel original, List<ManagedChannel> restored, RandomChanges random) {
+  private void assertSameKeys(Channel original, List<Channel> restored, RandomChanges random) {
     long head = range(original, RangeRequest.newBuilder().setKey(ALL)).getHeader().getRevision();
-    for (ManagedChannel member : restored) {
+    for (Channel member : restored) {
       assertThat(range(member, RangeRequest.newBuilder().setKey(ALL)).getHeader().getRevision())
           .isEqualTo(head);
     }
@@ -213,25 +189,25 @@ class RestoreFromEtcdTest {
         case 2 -> request.setRangeEnd(ALL).setCountOnly(true);
         default -> request.setRangeEnd(ALL).setLimit(20).setSerializable(true);
       }
-      ManagedChannel member = restored.get(choice.nextInt(MEMBERS));
+      Channel member = restored.get(choice.nextInt(MEMBERS));
       assertThat(range(member, request).toBuilder().clearHeader().build())
           .as("seed %d: %s", seed, request)
           .isEqualTo(range(original, request).toBuilder().clearHeader().build());
     }
   }
 
-  private static RangeResponse range(ManagedChannel server, RangeRequest.Builder request) {
+  private static RangeResponse range(Channel server, RangeRequest.Builder request) {
     return KVGrpc.newBlockingStub(server).range(request.build());
   }
 
-  private static int hash(ManagedChannel member) {
+  private static int hash(Channel member) {
     return MaintenanceGrpc.newBlockingStub(member)
         .hashKV(HashKVRequest.getDefaultInstance())
         .getHash();
   }
 
   /// All events from a revision on, with the pairs before them.
-  private static List<Event> events(ManagedChannel server, long from) throws Exception {
+  private static List<Event> events(Channel server, long from) throws Exception {
     long head = range(server, RangeRequest.newBuilder().setKey(ALL)).getHeader().getRevision();
     List<Event> events = new ArrayList<>();
     CompletableFuture<List<Event>> all = new CompletableFuture<>();
@@ -274,7 +250,7 @@ class RestoreFromEtcdTest {
     }
   }
 
-  private static void assertSameLeases(ManagedChannel original, ManagedChannel restored) {
+  private static void assertSameLeases(Channel original, Channel restored) {
     var leases =
         LeaseGrpc.newBlockingStub(original)
             .leaseLeases(LeaseLeasesRequest.getDefaultInstance())
@@ -293,12 +269,12 @@ class RestoreFromEtcdTest {
     }
   }
 
-  private static LeaseTimeToLiveResponse lease(ManagedChannel server, long id) {
+  private static LeaseTimeToLiveResponse lease(Channel server, long id) {
     return LeaseGrpc.newBlockingStub(server)
         .leaseTimeToLive(LeaseTimeToLiveRequest.newBuilder().setID(id).setKeys(true).build());
   }
 
-  private static void assertSameUsers(ManagedChannel original, ManagedChannel restored) {
+  private static void assertSameUsers(Channel original, Channel restored) {
     for (String user : List.of("reader", "writer")) {
       assertThat(roles(restored, user)).containsExactly(user).isEqualTo(roles(original, user));
     }
@@ -309,7 +285,7 @@ class RestoreFromEtcdTest {
         .containsExactlyInAnyOrder("reader", "writer");
   }
 
-  private static List<String> roles(ManagedChannel server, String user) {
+  private static List<String> roles(Channel server, String user) {
     return AuthGrpc.newBlockingStub(server)
         .userGet(AuthUserGetRequest.newBuilder().setName(user).build())
         .getRolesList();

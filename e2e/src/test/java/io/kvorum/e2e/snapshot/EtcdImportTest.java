@@ -7,11 +7,11 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import io.kvorum.client.Client;
 import io.kvorum.client.Get;
 import io.kvorum.e2e.EtcdPrograms;
+import io.kvorum.e2e.Processes;
 import io.kvorum.e2e.ServerKind;
 import io.kvorum.e2e.ServerProcess;
 import io.kvorum.proto.etcd.RangeResponse;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -63,13 +63,7 @@ class EtcdImportTest {
   private static void run(String program, List<String> arguments) throws Exception {
     List<String> command = new ArrayList<>(arguments);
     command.addFirst(EtcdPrograms.find(program).orElseThrow().toString());
-    run(command);
-  }
-
-  private static void run(List<String> command) throws Exception {
-    Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
-    String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-    assertThat(process.waitFor()).as(output).isZero();
+    Processes.run(command);
   }
 
   private static void put(ServerProcess server, String key) {
@@ -105,7 +99,7 @@ class EtcdImportTest {
       assertServes(first, 1002, "saved");
       put(first, "written");
       first.kill();
-      try (ServerProcess second = first.again()) {
+      try (ServerProcess second = first.restart()) {
         assertServes(second, 1003, "saved", "written");
       }
     }
@@ -126,7 +120,7 @@ class EtcdImportTest {
             "--data-dir=" + other.resolve("default.etcd"),
             "--bump-revision=1000",
             "--mark-compacted"));
-    run(restore);
+    Processes.run(restore);
 
     assertThat(loggedFingerprint(directory)).isEqualTo(loggedFingerprint(other));
   }
@@ -135,7 +129,7 @@ class EtcdImportTest {
     try (ServerProcess kvorum = ServerProcess.kvorum(directory)) {
       Matcher line =
           Pattern.compile("backup-fingerprint\\W+(\\p{XDigit}+)")
-              .matcher(Files.readString(kvorum.output()));
+              .matcher(Files.readString(kvorum.logFile()));
       assertThat(line.find()).isTrue();
       return line.group(1);
     }

@@ -1,8 +1,11 @@
 package io.kvorum.e2e.snapshot;
 
+import static io.kvorum.e2e.snapshot.CatchUpWorkload.assertConverges;
+import static io.kvorum.e2e.snapshot.CatchUpWorkload.writeWithout;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.e2e.snapshot.SmallCluster.Node;
+import io.kvorum.e2e.cluster.Cluster;
+import io.kvorum.e2e.cluster.ClusterMember;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -20,15 +23,15 @@ class LongLogTest {
 
   @Test
   void followerKilled_missesMoreBytesThanMemoryKeeps_catchesUpFromTheLog() throws Exception {
-    try (SmallCluster cluster = SmallCluster.start(directory, "--snapshot-catchup-entries=20000")) {
-      Node follower = cluster.follower();
+    try (Cluster cluster = Cluster.start(directory, "--snapshot-catchup-entries=20000")) {
+      ClusterMember follower = cluster.followers().getFirst();
       follower.kill();
-      long last = cluster.writeWithout(follower, WRITES, VALUE_BYTES);
+      long last = writeWithout(cluster, follower, WRITES, VALUE_BYTES);
 
       follower.restart();
 
-      cluster.assertEqualAt(last);
-      assertThat(follower.timesLogged("installed snapshot")).isZero();
+      assertConverges(cluster, last);
+      assertThat(follower.countLogLines("installed snapshot")).isZero();
     }
   }
 }

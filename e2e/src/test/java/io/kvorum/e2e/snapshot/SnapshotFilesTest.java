@@ -86,7 +86,7 @@ class SnapshotFilesTest {
       var _ =
           client.kv().put("large", "v".repeat(1_200_000)).join(); // more than the server buffers
       HttpRequest request =
-          HttpRequest.newBuilder(URI.create(kvorum.plainUrl() + "/v3/maintenance/snapshot"))
+          HttpRequest.newBuilder(URI.create(kvorum.httpUrl() + "/v3/maintenance/snapshot"))
               .POST(BodyPublishers.ofString("{}"))
               .build();
 

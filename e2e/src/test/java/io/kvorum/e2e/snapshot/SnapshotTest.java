@@ -1,10 +1,16 @@
 package io.kvorum.e2e.snapshot;
 
+import static io.kvorum.e2e.snapshot.CatchUpWorkload.GET_LAST;
+import static io.kvorum.e2e.snapshot.CatchUpWorkload.assertConverges;
+import static io.kvorum.e2e.snapshot.CatchUpWorkload.localRevision;
+import static io.kvorum.e2e.snapshot.CatchUpWorkload.put;
+import static io.kvorum.e2e.snapshot.CatchUpWorkload.writeWithout;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.grpc.stub.StreamObserver;
-import io.kvorum.e2e.snapshot.SmallCluster.Node;
+import io.kvorum.e2e.cluster.Cluster;
+import io.kvorum.e2e.cluster.ClusterMember;
 import io.kvorum.proto.etcd.CompactionRequest;
 import io.kvorum.proto.etcd.WatchCreateRequest;
 import io.kvorum.proto.etcd.WatchGrpc;
@@ -34,8 +40,8 @@ class SnapshotTest {
   private static final int MANY_WRITES = 1_200;
 
   @TempDir private static Path directory;
-  private static SmallCluster cluster;
-  private Node follower;
+  private static Cluster cluster;
+  private ClusterMember follower;
   private long installedBefore;
 
   /// The last revision before the test.
@@ -43,7 +49,7 @@ class SnapshotTest {
 
   @BeforeAll
   static void startCluster() throws Exception {
-    cluster = SmallCluster.start(directory);
+    cluster = Cluster.start(directory, "--snapshot-catchup-entries=20");
   }
 
   @AfterAll
@@ -53,47 +59,47 @@ class SnapshotTest {
 
   @BeforeEach
   void chooseFollower() throws Exception {
-    follower = cluster.follower();
-    installedBefore = follower.timesLogged(INSTALLED);
-    start = cluster.leader().put("first", ByteString.EMPTY);
+    follower = cluster.followers().getFirst();
+    installedBefore = follower.countLogLines(INSTALLED);
+    start = put(cluster.leader(), "first", ByteString.EMPTY);
   }
 
   private void assertInstalled() throws IOException {
-    assertThat(follower.timesLogged(INSTALLED)).isGreaterThan(installedBefore);
+    assertThat(follower.countLogLines(INSTALLED)).isGreaterThan(installedBefore);
   }
 
   @Test
   void followerKilled_logDroppedMeanwhile_startsAndCatchesUpBySnapshot() throws Exception {
     follower.kill();
-    long last = cluster.writeWithout(follower, WRITES, 100);
+    long last = writeWithout(cluster, follower, WRITES, 100);
 
     follower.restart();
 
-    cluster.assertEqualAt(last);
+    assertConverges(cluster, last);
     assertInstalled();
-    assertThat(follower.metric("etcd_network_snapshot_receive_success")).isPositive();
-    follower.kill();
+    assertThat(follower.process().metric("etcd_network_snapshot_receive_success")).isPositive();
     follower.restart();
-    cluster.assertEqualAt(last);
+    assertConverges(cluster, last);
   }
 
   @Test
   void memberAdded_withAnEmptyState_startsWithASnapshot() throws Exception {
-    Node leader = cluster.leader();
+    ClusterMember leader = cluster.leader();
     for (int i = 0; i < 50; i++) {
-      leader.put("k" + i, ByteString.copyFromUtf8("v"));
+      put(leader, "k" + i, ByteString.copyFromUtf8("v"));
     }
 
-    Node joined = cluster.join();
-
+    ClusterMember joined = cluster.addMember("n4");
     try {
-      assertThat(joined.timesLogged(INSTALLED)).isPositive();
-      cluster.assertEqualAt(leader.put("last", ByteString.EMPTY));
-      joined.kill();
+      joined.start();
+      joined.awaitHealthy();
+      assertThat(joined.countLogLines(INSTALLED)).isPositive();
+      assertConverges(cluster, put(leader, "last", ByteString.EMPTY));
       joined.restart();
-      cluster.assertEqualAt(leader.put("last", ByteString.EMPTY));
+      assertConverges(cluster, put(leader, "last", ByteString.EMPTY));
     } finally {
-      cluster.remove(joined);
+      cluster.removeMember(joined);
+      joined.close();
     }
   }
 
@@ -101,12 +107,12 @@ class SnapshotTest {
   void followerPaused_withAWatchOpen_installsWhileServingAndTheWatchMissesNothing()
       throws Exception {
     BlockingQueue<WatchResponse> responses = watchFollower();
-    follower.signal("STOP");
-    long last = cluster.writeWithout(follower, MANY_WRITES, 100);
+    follower.pause();
+    long last = writeWithout(cluster, follower, MANY_WRITES, 100);
 
-    follower.signal("CONT");
+    follower.resume();
     CompletableFuture<Long> serializable = CompletableFuture.supplyAsync(() -> readUntil(last));
-    var linearizable = follower.kv().range(follower.get("last").build());
+    var linearizable = follower.kv().range(GET_LAST);
 
     assertThat(linearizable.getKvs(0).getValue().toStringUtf8()).isEqualTo(Long.toString(last));
     assertThat(serializable.get()).isPositive();
@@ -120,7 +126,7 @@ class SnapshotTest {
         next++;
       }
     }
-    cluster.assertEqualAt(last);
+    assertConverges(cluster, last);
   }
 
   /// Reads from this member until it shows revision `last`. Its revision must never fall.
@@ -128,12 +134,7 @@ class SnapshotTest {
     long reads = 0;
     long seen = 0;
     while (seen < last) {
-      long revision =
-          follower
-              .kv()
-              .range(follower.get("last").setSerializable(true).build())
-              .getHeader()
-              .getRevision();
+      long revision = localRevision(follower);
       assertThat(revision).isGreaterThanOrEqualTo(seen);
       seen = revision;
       reads++;
@@ -144,13 +145,13 @@ class SnapshotTest {
   @Test
   void followerPaused_historyCompactedMeanwhile_theWatchIsCancelledAsCompacted() throws Exception {
     BlockingQueue<WatchResponse> responses = watchFollower();
-    follower.signal("STOP");
-    long written = cluster.writeWithout(follower, MANY_WRITES, 100);
-    Node other = cluster.leader();
+    follower.pause();
+    long written = writeWithout(cluster, follower, MANY_WRITES, 100);
+    ClusterMember other = cluster.leader();
     var _ = other.kv().compact(CompactionRequest.newBuilder().setRevision(written).build());
-    long last = cluster.writeWithout(follower, WRITES, 100);
+    long last = writeWithout(cluster, follower, WRITES, 100);
 
-    follower.signal("CONT");
+    follower.resume();
 
     WatchResponse response = take(responses);
     while (!response.getCanceled()) { // events before the cancellation
@@ -158,45 +159,44 @@ class SnapshotTest {
     }
     assertThat(response.getCompactRevision()).isEqualTo(written);
     assertInstalled();
-    cluster.assertEqualAt(last);
+    assertConverges(cluster, last);
   }
 
   @Test
   void receiverKilled_duringTheTransfer_startsAgainAndCatchesUp() throws Exception {
     long last = loadWithoutFollower();
     for (int round = 0; round < 3; round++) {
-      follower.spawn();
+      follower.start();
       awaitTransfer();
       follower.kill();
     }
 
     follower.restart();
 
-    cluster.assertEqualAt(last);
+    assertConverges(cluster, last);
     assertInstalled();
   }
 
   @Test
   void senderKilled_duringTheTransfer_theFollowerGetsItFromTheNextLeader() throws Exception {
     long last = loadWithoutFollower();
-    Node leader = cluster.leader();
-    follower.spawn();
+    ClusterMember leader = cluster.leader();
+    follower.start();
     awaitTransfer();
 
-    leader.kill();
-
     leader.restart();
-    cluster.assertEqualAt(last);
+    assertConverges(cluster, last);
     assertInstalled();
   }
 
   private long loadWithoutFollower() throws Exception {
     follower.kill();
-    return cluster.writeWithout(follower, 40, 1 << 20);
+    return writeWithout(cluster, follower, 40, 1 << 20);
   }
 
   private void awaitTransfer() throws InterruptedException {
-    while (!Files.exists(follower.incoming())) {
+    Path incoming = follower.dataDirectory().resolve("member/snap/incoming");
+    while (!Files.exists(incoming)) {
       TimeUnit.MILLISECONDS.sleep(1);
     }
   }

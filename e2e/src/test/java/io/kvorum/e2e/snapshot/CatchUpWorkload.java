@@ -1,0 +1,72 @@
+package io.kvorum.e2e.snapshot;
+
+import static io.kvorum.e2e.Polling.await;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import io.kvorum.e2e.cluster.Cluster;
+import io.kvorum.e2e.cluster.ClusterMember;
+import io.kvorum.proto.etcd.DefragmentRequest;
+import io.kvorum.proto.etcd.HashKVRequest;
+import io.kvorum.proto.etcd.PutRequest;
+import io.kvorum.proto.etcd.RangeRequest;
+import java.util.List;
+import java.util.SplittableRandom;
+
+/// Writes that make a member fall behind, and a check that it has caught up.
+final class CatchUpWorkload {
+  /// Reads the key that [#writeWithout] writes last. Its value is its own revision.
+  static final RangeRequest GET_LAST =
+      RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("last")).build();
+
+  private CatchUpWorkload() {}
+
+  /// Returns the revision of the write.
+  static long put(ClusterMember member, String key, ByteString value) {
+    PutRequest request =
+        PutRequest.newBuilder().setKey(ByteString.copyFromUtf8(key)).setValue(value).build();
+    return member.kv().put(request).getHeader().getRevision();
+  }
+
+  /// The latest revision that the member has applied, from a serializable read.
+  static long localRevision(ClusterMember member) {
+    return member
+        .kv()
+        .range(GET_LAST.toBuilder().setSerializable(true).build())
+        .getHeader()
+        .getRevision();
+  }
+
+  /// Writes through the other members, and lets them truncate their logs. Returns the last
+  /// revision.
+  static long writeWithout(Cluster cluster, ClusterMember absent, int count, int valueBytes) {
+    List<ClusterMember> others =
+        cluster.members().stream().filter(member -> !member.equals(absent)).toList();
+    byte[] value = new byte[valueBytes];
+    long revision = 0;
+    for (int i = 0; i < count; i++) {
+      new SplittableRandom(i).nextBytes(value);
+      revision = put(others.getFirst(), "k" + i % 50, ByteString.copyFrom(value));
+    }
+    // A member truncates its log only up to the state it has flushed; defragmenting forces a flush.
+    for (ClusterMember member : others) {
+      var _ = member.maintenance().defragment(DefragmentRequest.getDefaultInstance());
+    }
+    return put(others.getFirst(), "last", ByteString.copyFromUtf8(Long.toString(revision + 1)));
+  }
+
+  /// Waits until all members have reached `revision`, and asserts that their hashes match there.
+  static void assertConverges(Cluster cluster, long revision) {
+    for (ClusterMember member : cluster.members()) {
+      await(member.name() + " to reach revision " + revision)
+          .until(() -> localRevision(member) >= revision);
+    }
+    HashKVRequest request = HashKVRequest.newBuilder().setRevision(revision).build();
+    assertThat(
+            cluster.members().stream()
+                .map(member -> member.maintenance().hashKV(request).getHash())
+                .distinct())
+        .as("hashes at revision %d", revision)
+        .hasSize(1);
+  }
+}
