@@ -13,7 +13,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/// Checks the table of `docs/raft.md`: all its files exist, and its tests cite the requirements
+/// Checks the table of `docs/internals/raft.md`: all its files exist, and its tests cite the requirements
 /// that they prove.
 class RequirementsTest {
   private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
@@ -28,7 +28,7 @@ class RequirementsTest {
     collect(ROOT.resolve("kvserver/src"));
     List<String> wrong = new ArrayList<>();
     int rows = 0;
-    for (String line : Files.readAllLines(ROOT.resolve("docs/raft.md"))) {
+    for (String line : Files.readAllLines(ROOT.resolve("docs/internals/raft.md"))) {
       var row = ROW.matcher(line);
       if (row.matches()) {
         rows++;
