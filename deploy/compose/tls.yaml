@@ -1,4 +1,4 @@
-# Adds TLS to compose.yaml, for clients and between the members. docs/security.md shows how to make the certificates. The members must
+# Adds TLS to compose.yaml, for clients and between the members. docs/operate/tls.md shows how to make the certificates. The members must
 # be new: 'docker compose down --volumes' removes those without TLS and their data.
 #
 #   docker compose -f compose.yaml -f tls.yaml up -d

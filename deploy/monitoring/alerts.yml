@@ -11,7 +11,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.instance }} does not answer.'
-          description: 'Start the member again; it catches up by itself. If its disk is lost, see "Replace a member whose disk is lost" in docs/operations.md.'
+          description: 'Start the member again; it catches up by itself. If its disk is lost, see "Replace a failed member" in docs/operate/clusters.md.'
 
       - alert: KvorumQuorumLost
         expr: avg without (instance, pod) (up{job=~".*(etcd|kvorum).*"}) <= 0.5
@@ -19,7 +19,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: '{{ $labels.job }} has only {{ $value | humanizePercentage }} of its members, which is no quorum.'
-          description: 'The cluster refuses writes. Start members until a majority is up. If that is impossible, see "When most members are lost for good" in docs/operations.md.'
+          description: 'The cluster refuses writes. Start members until a majority is up. If that is impossible, see "Recover from quorum loss" in docs/operate/clusters.md.'
 
       - alert: KvorumNoLeader
         expr: etcd_server_has_leader == 0
@@ -59,7 +59,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: 'Member {{ $labels.server_id }} of {{ $labels.job }} has different data than the other members.'
-          description: 'The cluster refuses writes. Confirm the difference with "kvorum ctl endpoint hashkv --cluster", replace the member (see "Replace a member whose disk is lost" in docs/operations.md), then run "kvorum ctl alarm disarm".'
+          description: 'The cluster refuses writes. Confirm the difference with "kvorum ctl endpoint hashkv --cluster", replace the member (see "Replace a failed member" in docs/operate/clusters.md), then run "kvorum ctl alarm disarm".'
 
   - name: kvorum-requests
     rules:
@@ -72,7 +72,7 @@ groups:
         labels: {severity: warning}
         annotations: &failure
           summary: '{{ $value | humanizePercentage }} of the {{ $labels.grpc_method }} calls to {{ $labels.instance }} fail.'
-          description: 'The panel "Errors" of the dashboard shows the error codes. Unavailable: check that there is a leader. ResourceExhausted: see "When the quota is used up" in docs/operations.md. DeadlineExceeded: look for slow syncs and a busy CPU.'
+          description: 'The panel "Errors" of the dashboard shows the error codes. Unavailable: check that there is a leader. ResourceExhausted: see "Database space exceeded" in docs/operate/troubleshooting.md. DeadlineExceeded: look for slow syncs and a busy CPU.'
 
       - alert: KvorumRequestsFail
         expr: >-
@@ -170,7 +170,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: 'Member {{ $labels.server_id }} has used up its quota, and {{ $labels.job }} refuses writes.'
-          description: 'See "When the quota is used up" in docs/operations.md.'
+          description: 'See "Database space exceeded" in docs/operate/troubleshooting.md.'
 
       - alert: KvorumQuotaNear
         expr: etcd_mvcc_db_total_size_in_bytes / etcd_server_quota_backend_bytes > 0.95
@@ -178,7 +178,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: '{{ $labels.instance }} has used {{ $value | humanizePercentage }} of its quota.'
-          description: 'When the quota is used up, the cluster refuses writes. Compact now (see "When the quota is used up" in docs/operations.md), or start the members with a higher --quota-backend-bytes.'
+          description: 'When the quota is used up, the cluster refuses writes. Compact now (see "Database space exceeded" in docs/operate/troubleshooting.md), or start the members with a higher --quota-backend-bytes.'
 
       - alert: KvorumQuotaSoonUsedUp
         # This is a ratio, because a member without a quota exports a negative number.
@@ -187,7 +187,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.instance }} will use up its quota within four hours.'
-          description: 'Find the client that writes so much, and compact regularly with --auto-compaction-retention. See "When the quota is used up" in docs/operations.md.'
+          description: 'Find the client that writes so much, and compact regularly with --auto-compaction-retention. See "Database space exceeded" in docs/operate/troubleshooting.md.'
 
       - alert: KvorumFilesLarge
         expr: etcd_mvcc_db_total_size_in_use_in_bytes / kvorum_store_file_bytes < 0.5 and etcd_mvcc_db_total_size_in_use_in_bytes > 100 * 2^20
@@ -214,7 +214,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'A certificate of {{ $labels.instance }} for {{ $labels.endpoint }} connections expires in {{ $value | humanize }} days.'
-          description: 'After that, clients and other members can no longer connect to this member. See "Rotate certificates" in docs/operations.md.'
+          description: 'After that, clients and other members can no longer connect to this member. See "Rotate certificates" in docs/operate/tls.md.'
 
       - alert: KvorumCertificateUnusable
         expr: kvorum_certificate_files_unusable == 1
@@ -231,7 +231,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.instance }} has started {{ $value }} times in an hour.'
-          description: 'The end of its log shows why it stopped. If there is no reason, the system has probably killed it because of its memory: see "Memory" in docs/operations.md.'
+          description: 'The end of its log shows why it stopped. If there is no reason, the system has probably killed it because of its memory: see "Memory" in docs/operate/maintenance.md.'
 
       - alert: KvorumNativeMemory
         expr: process_resident_memory_bytes - jvm_memory_heap_used_bytes{job=~".*(etcd|kvorum).*"} > 2 * 2^30
@@ -239,7 +239,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.instance }} uses {{ $value | humanize1024 }}B of memory outside its heap.'
-          description: 'Usually this is less than 1.5 GiB. Compare it with the --kvorum-…-memory-bytes flags (see "Memory" in docs/operations.md). If they do not explain it, restart the member before the system kills it, and report the problem.'
+          description: 'Usually this is less than 1.5 GiB. Compare it with the --kvorum-…-memory-bytes flags (see "Memory" in docs/operate/maintenance.md). If they do not explain it, restart the member before the system kills it, and report the problem.'
 
       - alert: KvorumFilesRunOut
         expr: process_open_fds{job=~".*(etcd|kvorum).*"} / process_max_fds > 0.8

@@ -22,19 +22,19 @@ storage:
 # Each member writes backups by itself, to a disk of its own. A backup is about as large as the store. These sizes are enough for stores
 # of up to 2 GiB, which is the default quota. An empty size means no backups and no disk.
 #
-# Kubernetes cannot add this disk to a running cluster: see "Back up" in docs/operations.md.
+# Kubernetes cannot add this disk to a running cluster: see "Backups on Kubernetes" in docs/operate/backup.md.
 backups:
   size: 16Gi
   interval: 4h
   keep: 6
 
 # Secrets that turn on TLS for clients and between members. They contain tls.crt, tls.key and ca.crt, as cert-manager writes them.
-# docs/security.md says for which names the certificates must be valid. TLS between members cannot be turned on later.
+# docs/operate/tls.md says for which names the certificates must be valid. TLS between members cannot be turned on later.
 clientTlsSecret: ""
 peerTlsSecret: ""
 
 # A secret with the username and the password of a user who has the role root. Members cannot join without it once the cluster has users.
-# docs/security.md shows how to add them.
+# docs/operate/auth.md shows how to add them.
 rootSecret: ""
 
 # Makes the Prometheus operator read the metrics. Depending on its configuration, it may need certain labels.

@@ -13,8 +13,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/// Checks the table of `docs/internals/raft.md`: all its files exist, and its tests cite the requirements
-/// that they prove.
+/// Verifies the traceability table in `docs/internals/raft.md`: every class exists, and every test
+/// cites its requirement.
 class RequirementsTest {
   private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
   private static final Pattern ROW =

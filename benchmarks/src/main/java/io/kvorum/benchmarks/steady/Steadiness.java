@@ -42,7 +42,8 @@ public final class Steadiness {
     lines.add("# Steadiness of one member");
     lines.add("");
     lines.add("`benchmarks/run steadiness " + String.join(" ", wanted) + "`  ");
-    lines.add(Provenance.line() + ". Explanation: [performance](../../docs/performance.md).");
+    lines.add(
+        Provenance.line() + ". Explanation: [performance](../../docs/reference/performance.md).");
     lines.add("");
     lines.add(Finding.HEADING);
     for (String name : wanted) {

@@ -36,8 +36,8 @@ import org.junit.jupiter.api.io.TempDir;
 /// Runs one command that deletes more keys than would fit into the server's heap, while other
 /// clients continue to work.
 ///
-/// With more keys, and beside etcd, this test produces the figures of
-/// `docs/evidence/large-commands.md`. That page shows the command line.
+/// `-Dkvorum.large.keys` sets the number of keys, and `-Dkvorum.large.rounds` adds a comparison
+/// with etcd. `docs/evidence/soak.md` has results.
 class LargeCommandsTest {
   private static final int KEYS = Integer.getInteger("kvorum.large.keys", 100_000);
   private static final int ROUNDS = Integer.getInteger("kvorum.large.rounds", 0);

@@ -2,8 +2,8 @@
 /// resident memory that the kernel reports. Times are compared only with other times of the same
 /// run.
 ///
-/// Start reading at [MemoryBoundsTest]. The tests print their figures, and
-/// `docs/evidence/bounds.md` lists some of them.
+/// Start reading at [MemoryBoundsTest]. The tests print their figures, and `docs/evidence/soak.md`
+/// lists some of them.
 @NullMarked
 package io.kvorum.e2e.bounds;
 

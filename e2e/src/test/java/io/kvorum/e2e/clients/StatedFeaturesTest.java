@@ -36,7 +36,7 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Compares the table "What works today" in the README with a server.
+/// Checks the "Supported APIs" table in `docs/reference/etcd.md` against a running server.
 class StatedFeaturesTest {
   private static final Pattern CODE = Pattern.compile("`([^`]+)`");
   private static final List<ServiceDescriptor> API =
@@ -63,10 +63,10 @@ class StatedFeaturesTest {
   /// Returns what the table states for each service, method and path.
   private static Map<String, String> stated() throws Exception {
     Map<String, String> stated = new TreeMap<>();
-    Path readme = Path.of(System.getProperty("kvorum.root", "."), "README.md");
-    for (String line : Files.readAllLines(readme)) {
+    Path page = Path.of(System.getProperty("kvorum.root", "."), "docs/reference/etcd.md");
+    for (String line : Files.readAllLines(page)) {
       String[] cells = line.split(" *\\| *", -1);
-      if (cells.length == 5 && cells[3].matches("works|not yet")) {
+      if (cells.length == 5 && cells[3].matches("yes|no")) {
         Matcher code = CODE.matcher(cells[2]);
         while (code.find()) {
           stated.put(code.group(1), cells[3]);
@@ -77,7 +77,7 @@ class StatedFeaturesTest {
   }
 
   @Test
-  void everyMethodAndPath_asTheReadmeStatesIt_worksOrDoesNotYet() throws Exception {
+  void everyMethodAndPath_whenCalled_isSupportedAsDocumented() throws Exception {
     Map<String, String> stated = stated();
     Map<String, String> expected = new TreeMap<>();
     Map<String, String> found = new TreeMap<>();
@@ -88,14 +88,14 @@ class StatedFeaturesTest {
         for (MethodDescriptor<?, ?> method : service.getMethods()) {
           String name = method.getFullMethodName();
           expected.put(name, stated.getOrDefault(name, stated.get(service.getName())));
-          found.put(name, isImplemented(channel, method) ? "works" : "not yet");
+          found.put(name, isImplemented(channel, method) ? "yes" : "no");
         }
       }
       channel.shutdownNow();
       for (String path : stated.keySet()) {
         if (path.startsWith("/")) {
           expected.put(path, stated.get(path));
-          found.put(path, isThere(server, path) ? "works" : "not yet");
+          found.put(path, isThere(server, path) ? "yes" : "no");
         }
       }
     }

@@ -100,7 +100,7 @@ record Report(
         .collect(Collectors.joining());
   }
 
-  /// Formats the run as a row of the ledger `docs/evidence/nemesis.md`.
+  /// Formats the run as a Markdown table row for `--ledger`.
   String row(String date, String commit) {
     return "| %s | %s | %s%s | %d | 0x%x | %d | %d | %d | %d | %d | %s | %s |%n"
         .formatted(
