@@ -1,0 +1,99 @@
+# Build the site with docs/build.
+site_name: Kvorum
+site_description: A distributed key-value store that implements the etcd v3 API
+site_dir: target/site
+use_directory_urls: false
+hooks: [docs/hooks.py]
+extra_css: [assets/site.css]
+
+exclude_docs: |
+  /build
+  /hooks.py
+  /requirements.txt
+not_in_nav: /decisions/0*.md
+
+validation:
+  omitted_files: warn
+  unrecognized_links: warn
+  anchors: warn
+
+theme:
+  name: material
+  font: false
+  icon:
+    logo: material/database-sync
+  palette:
+    - media: "(prefers-color-scheme: light)"
+      scheme: default
+      toggle: {icon: material/weather-night, name: Switch to dark mode}
+    - media: "(prefers-color-scheme: dark)"
+      scheme: slate
+      toggle: {icon: material/weather-sunny, name: Switch to light mode}
+  features:
+    - content.code.copy
+    - navigation.footer
+    - navigation.sections
+    - navigation.tabs
+
+markdown_extensions:
+  - admonition
+  - def_list
+  - pymdownx.highlight
+  - pymdownx.superfences
+  - toc: {permalink: true}
+
+nav:
+  - Get started:
+      - Introduction: index.md
+      - get-started/quickstart.md
+      - get-started/operations-tour.md
+  - Develop:
+      - develop/etcd-clients.md
+      - develop/java-client.md
+      - develop/transactions.md
+      - develop/watches.md
+      - develop/leases.md
+      - develop/locks.md
+      - develop/json-gateway.md
+      - develop/embedding.md
+      - develop/testcontainers.md
+  - Operate:
+      - operate/install.md
+      - operate/clusters.md
+      - operate/tls.md
+      - Authentication: operate/auth.md
+      - operate/backup.md
+      - Migration: operate/migration.md
+      - operate/maintenance.md
+      - operate/monitoring.md
+      - operate/upgrades.md
+      - operate/troubleshooting.md
+  - Reference:
+      - reference/etcd.md
+      - reference/flags.md
+      - reference/cli.md
+      - reference/limits.md
+      - reference/performance.md
+      - CHANGELOG.md
+      - Specifications:
+          - Overview: spec/README.md
+          - Client API: spec/api.md
+          - Server and tools: spec/operations.md
+          - Changes since etcd 3.4: spec/api-3.4-differences.md
+          - Backup format: spec/snapshot-file.md
+          - Raft: spec/raft.md
+          - MVCC store: spec/mvcc.md
+          - Code rules: spec/code.md
+  - Internals:
+      - ARCHITECTURE.md
+      - internals/raft.md
+      - decisions/index.md
+      - CONTRIBUTING.md
+      - Testing:
+          - Overview: internals/testing.md
+          - evidence/simulation.md
+          - evidence/mutants.md
+          - evidence/nemesis.md
+          - evidence/soak.md
+          - evidence/etcd-tests.md
+          - internals/raft-driver.md
