@@ -25,6 +25,7 @@ class RequirementsTest {
   @Test
   void everyRequirement_inTheTable_isCitedByTheTestsThatProveIt() throws IOException {
     collect(ROOT.resolve("raft/src"));
+    collect(ROOT.resolve("replica/src"));
     collect(ROOT.resolve("kvserver/src"));
     List<String> wrong = new ArrayList<>();
     int rows = 0;
