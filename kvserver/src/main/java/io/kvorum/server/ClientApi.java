@@ -130,12 +130,11 @@ final class ClientApi {
     return quota;
   }
 
-  /// Binds the services. The caller adds them to the port.
+  /// Creates the gRPC services. The caller registers them with the port.
   ///
-  /// @param defragmentation rewrites the files of the store
-  /// @param traces set if calls are traced. This method must not load the class otherwise, so it
-  ///   has no lambda expressions that name it
-  /// @throws StartFailure if the keys for tokens cannot be used
+  /// @param defragmentation rewrites the store's files
+  /// @param traces present if tracing is enabled
+  /// @throws StartFailure if the token signing keys are unusable
   ListenPoint.GrpcCalls bind(
       WatchHub watches, Runnable defragmentation, Optional<CallTraces> traces) throws StartFailure {
     MemberConfig.Logins logins = config.requests().logins();

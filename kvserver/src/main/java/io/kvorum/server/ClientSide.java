@@ -103,7 +103,7 @@ final class ClientSide implements AutoCloseable {
       tls.ifPresent(Tls::close);
     }
     tls = startTls();
-    traces = startTraces();
+    traces = config.observation().traces().map(CallTraces::to);
     ListenPoint.GrpcCalls calls = api.bind(watches, defragmentation(), traces);
     HttpEndpoints http = httpEndpoints(calls);
     try {
@@ -141,13 +141,6 @@ final class ClientSide implements AutoCloseable {
     } catch (IOException e) {
       throw new StartFailure(e);
     }
-  }
-
-  /// Starts traces if the settings ask for them. Otherwise the classes for them are never loaded,
-  /// so there must be no lambda expression or method reference here that names them.
-  private Optional<CallTraces> startTraces() {
-    Optional<MemberConfig.TraceCollector> collector = config.observation().traces();
-    return collector.isPresent() ? Optional.of(CallTraces.to(collector.get())) : Optional.empty();
   }
 
   private HttpEndpoints httpEndpoints(ListenPoint.GrpcCalls calls) {

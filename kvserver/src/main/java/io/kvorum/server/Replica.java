@@ -40,12 +40,10 @@ import io.kvorum.server.config.MemberConfig.TokenKind;
 import io.kvorum.server.observe.PeerMetrics;
 import io.kvorum.server.observe.ServerMetrics;
 import io.kvorum.server.tls.PeerTls;
-import io.kvorum.server.tls.Tls;
 import java.io.IOException;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
-import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 
@@ -187,14 +185,7 @@ final class Replica {
 
   private PeerTls encryption(ServerMetrics metrics) throws StartFailure {
     try {
-      return PeerTls.start(
-          config.encryption().members(),
-          new Consumer<>() { // a lambda expression would load the class Tls at every start
-            @Override
-            public void accept(Tls started) {
-              metrics.observe(started);
-            }
-          });
+      return PeerTls.start(config.encryption().members(), metrics::observe);
     } catch (IOException e) {
       throw new StartFailure(e);
     }
