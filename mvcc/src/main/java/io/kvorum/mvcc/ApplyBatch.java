@@ -211,11 +211,6 @@ public final class ApplyBatch {
     MetaTable.put(view.rows, name, value.toByteArray());
   }
 
-  public void removeMeta(String name) {
-    checkOpen();
-    MetaTable.remove(view.rows, name);
-  }
-
   public Optional<ByteString> meta(String name) {
     checkOpen();
     return MvccStore.wrap(MetaTable.get(view.rows, name));

@@ -23,19 +23,6 @@ public record RangeQuery(
     return new RangeQuery(range, 0, SortOrder.NONE, SortTarget.KEY, 0, 0, 0, 0, Projection.FULL);
   }
 
-  public RangeQuery withRange(KeyRange other) {
-    return new RangeQuery(
-        other,
-        limit,
-        order,
-        target,
-        minModRevision,
-        maxModRevision,
-        minCreateRevision,
-        maxCreateRevision,
-        projection);
-  }
-
   public RangeQuery withLimit(long keys) {
     return new RangeQuery(
         range,

@@ -146,11 +146,6 @@ final class LogView {
     return indexes[indexes.length - 2];
   }
 
-  /// The last configuration entry that is not applied yet, or 0.
-  long lastUnappliedConfiguration() {
-    return unappliedConfigurations.isEmpty() ? 0 : unappliedConfigurations.getLast();
-  }
-
   /// Everything up to `index` is applied. Removes payloads beyond the limits of `tail` from memory.
   void applied(long index, RaftOptions.Tail tail) {
     while (!unappliedConfigurations.isEmpty() && unappliedConfigurations.getFirst() <= index) {

@@ -25,10 +25,6 @@ public final class MetaTable {
     batch.put(Family.META, ownKey(name), value);
   }
 
-  public static void remove(StateBatch batch, String name) {
-    batch.remove(Family.META, ownKey(name));
-  }
-
   private static byte[] ownKey(String name) {
     Invariant.check(
         !name.isEmpty() && !name.equals(KeyLayout.STATE), "the name '%s' is reserved", name);

@@ -2,7 +2,6 @@ package io.kvorum.mvcc.rocks;
 
 import java.nio.ByteBuffer;
 import java.util.Arrays;
-import org.jspecify.annotations.Nullable;
 
 /// One version of a key, decoded in place (spec/mvcc.md §2.1, §2.2). It is a live record, or the
 /// tombstone of a delete.
@@ -74,10 +73,6 @@ public final class StoredRecord {
 
   static StoredRecord parse(byte[] bytes, int from, int to) {
     return new StoredRecord(bytes, from, to);
-  }
-
-  static @Nullable StoredRecord parseNullable(byte @Nullable [] bytes) {
-    return bytes == null ? null : parse(bytes);
   }
 
   /// The number of skip pointers of a record with this ordinal: the largest i with 8^i ≤ ordinal.

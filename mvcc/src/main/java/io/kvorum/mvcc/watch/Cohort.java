@@ -166,10 +166,6 @@ final class Cohort {
     pendingEvents = 0;
   }
 
-  boolean hasPending() {
-    return !pending.isEmpty();
-  }
-
   int pendingEvents() {
     return pendingEvents;
   }
