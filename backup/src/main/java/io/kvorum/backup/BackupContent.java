@@ -13,7 +13,7 @@ import io.kvorum.mvcc.checkpoint.StoreCheckpoint;
 import io.kvorum.mvcc.checkpoint.StoreCheckpoint.Version;
 import io.kvorum.proto.etcd.AlarmMember;
 import io.kvorum.replica.auth.AuthState;
-import io.kvorum.replica.kv.PairEncoding;
+import io.kvorum.replica.kv.ApiRanges;
 import io.kvorum.replica.membership.MemberListJson;
 import io.kvorum.replica.proto.storage.ClusterVersion;
 import io.kvorum.replica.proto.storage.Member;
@@ -44,7 +44,6 @@ final class BackupContent {
   private final ClusterState cluster;
   private final AuthState auth;
   private final BoltWriter file;
-  private byte[] pairBytes = new byte[BoltFormat.PAGE_BYTES]; // of one pair at a time
 
   BackupContent(StoreCheckpoint checkpoint, BoltWriter file) {
     this.checkpoint = checkpoint;
@@ -79,13 +78,7 @@ final class BackupContent {
   private void putVersion(Version version) throws IOException {
     boolean isDelete = version.kind() == Change.Kind.DELETE;
     KeyValue pair = isDelete ? KeyValue.deleted(version.pair().key(), 0) : version.pair();
-    int size = PairEncoding.sizeOfMessage(pair);
-    if (size > pairBytes.length) {
-      pairBytes = new byte[2 * size];
-    }
-    PairEncoding.writeMessage(pair, CodedOutputStream.newInstance(pairBytes, 0, size));
-    file.put(
-        key(version.revision(), isDelete), UnsafeByteOperations.unsafeWrap(pairBytes, 0, size));
+    file.put(key(version.revision(), isDelete), ApiRanges.pair(pair).toByteString());
   }
 
   private static ByteString key(Revision revision, boolean isDelete) {

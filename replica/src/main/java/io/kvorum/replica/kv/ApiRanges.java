@@ -1,5 +1,6 @@
 package io.kvorum.replica.kv;
 
+import com.google.protobuf.CodedOutputStream;
 import io.kvorum.mvcc.KeyRange;
 import io.kvorum.mvcc.KeyValue;
 import io.kvorum.mvcc.Projection;
@@ -9,6 +10,7 @@ import io.kvorum.mvcc.SortOrder;
 import io.kvorum.mvcc.SortTarget;
 import io.kvorum.proto.etcd.RangeRequest;
 import io.kvorum.proto.etcd.RangeResponse;
+import java.io.IOException;
 
 /// Translates range requests of the API into queries of the store, and pairs of the store into
 /// messages of the API.
@@ -51,6 +53,16 @@ public final class ApiRanges {
         .setValue(pair.value())
         .setLease(pair.lease())
         .build();
+  }
+
+  /// Returns the number of bytes that a key-value occupies in a `RangeResponse`.
+  public static int encodedSize(KeyValue kv) {
+    return CodedOutputStream.computeMessageSize(RangeResponse.KVS_FIELD_NUMBER, pair(kv));
+  }
+
+  /// Writes a key-value as an element of `RangeResponse.kvs`.
+  public static void encode(KeyValue kv, CodedOutputStream out) throws IOException {
+    out.writeMessage(RangeResponse.KVS_FIELD_NUMBER, pair(kv));
   }
 
   private static Projection projection(RangeRequest request) {

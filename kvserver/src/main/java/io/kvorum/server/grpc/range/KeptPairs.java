@@ -3,7 +3,7 @@ package io.kvorum.server.grpc.range;
 import com.google.protobuf.CodedOutputStream;
 import io.kvorum.invariant.Invariant;
 import io.kvorum.mvcc.KeyValue;
-import io.kvorum.replica.kv.PairEncoding;
+import io.kvorum.replica.kv.ApiRanges;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
@@ -33,7 +33,7 @@ final class KeptPairs implements AutoCloseable {
   void add(KeyValue pair) {
     int before = encoder.getTotalBytesWritten();
     try {
-      PairEncoding.write(pair, encoder);
+      ApiRanges.encode(pair, encoder);
     } catch (IOException e) {
       throw new UncheckedIOException("writing to memory failed", e);
     }

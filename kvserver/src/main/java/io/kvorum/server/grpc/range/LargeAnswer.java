@@ -7,7 +7,7 @@ import io.grpc.Drainable;
 import io.grpc.KnownLength;
 import io.kvorum.invariant.Invariant;
 import io.kvorum.mvcc.KeyValue;
-import io.kvorum.replica.kv.PairEncoding;
+import io.kvorum.replica.kv.ApiRanges;
 import io.kvorum.server.transport.CallStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -73,7 +73,7 @@ final class LargeAnswer extends InputStream implements KnownLength, Drainable {
         List<KeyValue> pairs = nextPairs.get();
         while (!pairs.isEmpty()) {
           for (KeyValue pair : pairs) {
-            PairEncoding.write(pair, out);
+            ApiRanges.encode(pair, out);
           }
           pairs = nextPairs.get();
         }

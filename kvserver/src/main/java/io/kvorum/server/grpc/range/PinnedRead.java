@@ -9,7 +9,7 @@ import io.kvorum.mvcc.ReadPoint;
 import io.kvorum.mvcc.ReadTxn;
 import io.kvorum.mvcc.SortOrder;
 import io.kvorum.mvcc.SortTarget;
-import io.kvorum.replica.kv.PairEncoding;
+import io.kvorum.replica.kv.ApiRanges;
 import io.kvorum.server.grpc.call.ReadBudget.Size;
 import io.kvorum.server.grpc.range.LargeAnswer.Part;
 import java.util.List;
@@ -136,7 +136,7 @@ final class PinnedRead implements AutoCloseable {
     long bytes = 0;
     while (!cursor.isExhausted()) {
       for (KeyValue pair : next(cursor)) {
-        int size = PairEncoding.size(pair);
+        int size = ApiRanges.encodedSize(pair);
         rows++;
         bytes += size;
         largest.add(size);
@@ -167,7 +167,7 @@ final class PinnedRead implements AutoCloseable {
   }
 
   private static RangeAnswer whole(RangeResult result) {
-    long bytes = result.kvs().stream().mapToLong(PairEncoding::size).sum();
+    long bytes = result.kvs().stream().mapToLong(ApiRanges::encodedSize).sum();
     return new RangeAnswer(Part.Pairs.of(bytes, result::kvs), result.more(), result.count());
   }
 

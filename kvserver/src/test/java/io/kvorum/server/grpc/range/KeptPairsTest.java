@@ -7,7 +7,6 @@ import io.kvorum.mvcc.KeyValue;
 import io.kvorum.mvcc.RangeResult;
 import io.kvorum.proto.etcd.RangeResponse;
 import io.kvorum.replica.kv.ApiRanges;
-import io.kvorum.replica.kv.PairEncoding;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -40,7 +39,7 @@ class KeptPairsTest {
   @ValueSource(ints = {-2, -1, 0, 1, 2})
   void pairThatEndsNearTheEndOfABuffer_kept_isFollowedByTheNext(int beyond) throws IOException {
     KeyValue empty = pair("first", BUFFER_BYTES / 2, 0);
-    int rest = BUFFER_BYTES - PairEncoding.size(empty);
+    int rest = BUFFER_BYTES - ApiRanges.encodedSize(empty);
     KeyValue first = pair("first", BUFFER_BYTES / 2 + rest + beyond, 0);
     KeyValue next = pair("next", 5, 0);
 
@@ -77,7 +76,7 @@ class KeptPairsTest {
 
     assertThat(mostLent).isBetween(PairBuffers.MAX_BUFFERS / 2, PairBuffers.MAX_BUFFERS);
     assertThat(kept.isWhole()).isFalse();
-    assertThat(kept.sizeBytes()).isEqualTo((long) count * PairEncoding.size(large));
+    assertThat(kept.sizeBytes()).isEqualTo((long) count * ApiRanges.encodedSize(large));
     assertThat(buffers.lentCount()).isZero();
   }
 
