@@ -32,7 +32,6 @@ public final class SimpleTokens implements Tokens {
   private static final int SECRET_LETTERS = 16;
   private static final String LETTERS = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
   private static final int MAX_INDEX_DIGITS = 18;
-  private static final MessageDigest SHA_256 = sha256();
 
   private final LongSupplier nanoClock;
   private final long lifeNanos;
@@ -76,13 +75,8 @@ public final class SimpleTokens implements Tokens {
   }
 
   public static ByteString hashOf(String secret) {
-    try {
-      MessageDigest digest = (MessageDigest) SHA_256.clone(); // faster than to look for a new one
-      return UnsafeByteOperations.unsafeWrap(
-          digest.digest(secret.getBytes(StandardCharsets.UTF_8)));
-    } catch (CloneNotSupportedException e) {
-      throw new IllegalStateException("the JDK's digests can be cloned", e);
-    }
+    return UnsafeByteOperations.unsafeWrap(
+        sha256().digest(secret.getBytes(StandardCharsets.UTF_8)));
   }
 
   private static MessageDigest sha256() {
