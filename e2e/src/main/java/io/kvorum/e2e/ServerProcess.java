@@ -52,17 +52,20 @@ public final class ServerProcess implements AutoCloseable {
   /// Like [#kvorum(Path, String...)], with additional environment variables.
   public static ServerProcess kvorum(
       Path directory, Map<String, String> environment, String... flags) throws IOException {
-    return start(ServerKind.KVORUM.command(), directory, environment, plaintextUrl(), flags);
+    return start(ServerKind.KVORUM.command(), directory, environment, flags);
   }
 
   /// Like [#kvorum(Path, String...)], for any command that accepts etcd's flags.
   public static ServerProcess start(List<String> command, Path directory, String... flags)
       throws IOException {
-    return start(command, directory, Map.of(), plaintextUrl(), flags);
+    return start(command, directory, Map.of(), flags);
   }
 
-  private static List<String> plaintextUrl() throws IOException {
-    return List.of("http" + LOOPBACK + Ports.free());
+  /// Like [#start(List, Path, String...)], with additional environment variables.
+  public static ServerProcess start(
+      List<String> command, Path directory, Map<String, String> environment, String... flags)
+      throws IOException {
+    return start(command, directory, environment, List.of("http" + LOOPBACK + Ports.free()), flags);
   }
 
   /// Like [#kvorum(Path, String...)], but requires mutual TLS from clients and peers.

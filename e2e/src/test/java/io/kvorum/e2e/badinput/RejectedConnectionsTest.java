@@ -1,5 +1,6 @@
 package io.kvorum.e2e.badinput;
 
+import static io.kvorum.e2e.Polling.await;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -18,7 +19,6 @@ import java.security.GeneralSecurityException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -272,12 +272,9 @@ class RejectedConnectionsTest {
 
   /// Waits for the line about this connection, and returns it.
   private static String awaitRejection(Answer answer) throws Exception {
-    long deadlineNanos = System.nanoTime() + PATIENCE.toNanos();
     String address = "127.0.0.1:" + answer.clientPort();
-    while (rejections().noneMatch(found -> found.group(2).equals(address))) {
-      assertThat(System.nanoTime()).as("log line about %s", answer).isLessThan(deadlineNanos);
-      TimeUnit.MILLISECONDS.sleep(10);
-    }
+    await("a log line about " + answer)
+        .until(() -> rejections().anyMatch(found -> found.group(2).equals(address)));
     return Files.readAllLines(server.logFile()).stream()
         .filter(line -> line.contains('"' + address + '"'))
         .findFirst()

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
-import io.kvorum.e2e.Ports;
 import io.kvorum.e2e.ServerKind;
 import io.kvorum.e2e.ServerProcess;
 import io.kvorum.proto.etcd.DeleteRangeRequest;
@@ -23,7 +22,6 @@ import io.kvorum.proto.etcd.TxnRequest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.SplittableRandom;
@@ -138,25 +136,11 @@ class LargeCommandsTest {
 
   private ServerProcess start(ServerKind kind) throws IOException {
     Path home = Files.createTempDirectory(directory, "server");
-    int port = Ports.free();
-    String client = "http://127.0.0.1:" + port;
-    String peer = "http://127.0.0.1:" + Ports.free();
-    ServerProcess server =
-        ServerProcess.spawn(
-            kind.command(),
-            home,
-            ROUNDS == 0 ? SMALL_HEAP : Map.of(),
-            port,
-            List.of(
-                "--data-dir=" + home.resolve("data"),
-                "--listen-client-urls=" + client,
-                "--advertise-client-urls=" + client,
-                "--listen-peer-urls=" + peer,
-                "--initial-advertise-peer-urls=" + peer,
-                "--initial-cluster=default=" + peer,
-                "--quota-backend-bytes=" + (8L << 30)));
-    server.awaitHealthy();
-    return server;
+    return ServerProcess.start(
+        kind.command(),
+        home,
+        ROUNDS == 0 ? SMALL_HEAP : Map.of(),
+        "--quota-backend-bytes=" + (8L << 30));
   }
 
   private static void load(ManagedChannel channel, long lease) throws InterruptedException {

@@ -1,5 +1,6 @@
 package io.kvorum.e2e.bounds;
 
+import static io.kvorum.e2e.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -107,11 +108,7 @@ class WaitingLocksTest {
             .setRangeEnd(ByteString.copyFromUtf8("lock0"))
             .setCountOnly(true)
             .build();
-    long begunNanos = System.nanoTime();
-    while (kv.range(all).getCount() != count) {
-      assertThat(System.nanoTime() - begunNanos).isLessThan(PATIENCE.toNanos());
-      TimeUnit.MILLISECONDS.sleep(50);
-    }
+    await(count + " lock keys").until(() -> kv.range(all).getCount() == count);
   }
 
   private static int threads(ServerProcess server) throws IOException {

@@ -1,5 +1,6 @@
 package io.kvorum.e2e.clients;
 
+import static io.kvorum.e2e.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.client.Client;
@@ -15,7 +16,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -66,15 +66,8 @@ class JoinTest {
     }
   }
 
-  private static void awaitMembers(Client client, Predicate<List<Member>> wanted)
-      throws InterruptedException {
-    long deadlineNanos = System.nanoTime() + PATIENCE.toNanos();
-    List<Member> members = client.members().list().join().getMembersList();
-    while (!wanted.test(members)) {
-      assertThat(System.nanoTime()).as("%s", members).isLessThan(deadlineNanos);
-      TimeUnit.MILLISECONDS.sleep(50);
-      members = client.members().list().join().getMembersList();
-    }
+  private static void awaitMembers(Client client, Predicate<List<Member>> wanted) {
+    await("the membership").until(() -> client.members().list().join().getMembersList(), wanted);
   }
 
   private static Predicate<List<Member>> voters(int count) {

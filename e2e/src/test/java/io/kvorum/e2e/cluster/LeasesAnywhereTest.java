@@ -1,10 +1,8 @@
 package io.kvorum.e2e.cluster;
 
+import static io.kvorum.e2e.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grpc.Grpc;
-import io.grpc.InsecureChannelCredentials;
-import io.grpc.ManagedChannel;
 import io.grpc.stub.StreamObserver;
 import io.kvorum.client.Client;
 import io.kvorum.client.KeepAlive;
@@ -14,9 +12,6 @@ import io.kvorum.proto.etcd.LeaseGrpc;
 import io.kvorum.proto.etcd.LeaseKeepAliveRequest;
 import io.kvorum.proto.etcd.LeaseKeepAliveResponse;
 import io.kvorum.proto.etcd.LeaseTimeToLiveResponse;
-import io.kvorum.proto.etcd.MaintenanceGrpc;
-import io.kvorum.proto.etcd.StatusRequest;
-import io.kvorum.proto.etcd.StatusResponse;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -40,7 +35,7 @@ class LeasesAnywhereTest {
   private static final String ELECTION_TIMEOUT = "--election-timeout=3000";
 
   private static final List<Client> clients = new ArrayList<>();
-  private static final List<ManagedChannel> channels = new ArrayList<>();
+
   private static Cluster cluster;
 
   @BeforeAll
@@ -51,14 +46,13 @@ class LeasesAnywhereTest {
           Client.builder("http://" + endpoint)
               .callTimeout(Duration.ofSeconds(WAIT_SECONDS))
               .build());
-      channels.add(Grpc.newChannelBuilder(endpoint, InsecureChannelCredentials.create()).build());
     }
   }
 
   @AfterAll
   static void stop() {
     clients.forEach(Client::close);
-    channels.forEach(ManagedChannel::shutdownNow);
+
     cluster.close();
   }
 
@@ -83,7 +77,7 @@ class LeasesAnywhereTest {
           .extracting(key -> key.toStringUtf8())
           .containsExactly("k" + i);
       assertThat(asked.getHeader().getMemberId())
-          .isEqualTo(status(third).getHeader().getMemberId());
+          .isEqualTo(cluster.member(third).status().getHeader().getMemberId());
       clients.get(third).lease().revoke(lease).get();
       assertThat(keepAlive(second, List.of(lease)).getFirst().getTTL()).isZero();
       assertThat(clients.get(granter).lease().timeToLive(lease).get().getTTL()).isEqualTo(-1);
@@ -136,32 +130,16 @@ class LeasesAnywhereTest {
       TimeUnit.MILLISECONDS.sleep(100);
     }
     assertThat(other.kv().get("k").get().getCount()).isZero();
-    cluster.member(leader).start();
-    cluster.member(leader).awaitHealthy();
+    cluster.member(leader).restart();
   }
 
-  private static void awaitRenewals(KeepAlive kept, long renewals) throws InterruptedException {
-    long deadlineNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(WAIT_SECONDS);
-    while (kept.renewals() < renewals) {
-      assertThat(kept.lost()).isNotDone();
-      assertThat(System.nanoTime()).isLessThan(deadlineNanos);
-      TimeUnit.MILLISECONDS.sleep(20);
-    }
-  }
-
-  private StatusResponse status(int member) {
-    return MaintenanceGrpc.newBlockingStub(channels.get(member))
-        .status(StatusRequest.getDefaultInstance());
+  private static void awaitRenewals(KeepAlive kept, long renewals) {
+    await("lease renewals").until(() -> kept.renewals() >= renewals || kept.lost().isDone());
+    assertThat(kept.lost()).isNotDone();
   }
 
   private int leader() {
-    for (int i = 0; i < MEMBERS; i++) {
-      StatusResponse status = status(i);
-      if (status.getLeader() == status.getHeader().getMemberId()) {
-        return i;
-      }
-    }
-    throw new AssertionError("nobody leads");
+    return cluster.members().indexOf(cluster.leader());
   }
 
   /// Sends the renewals of all leases at once on one stream.
@@ -169,7 +147,7 @@ class LeasesAnywhereTest {
     List<LeaseKeepAliveResponse> answers = new ArrayList<>();
     CompletableFuture<List<LeaseKeepAliveResponse>> ended = new CompletableFuture<>();
     StreamObserver<LeaseKeepAliveRequest> requests =
-        LeaseGrpc.newStub(channels.get(member))
+        LeaseGrpc.newStub(cluster.member(member).channel())
             .leaseKeepAlive(
                 new StreamObserver<>() {
                   @Override

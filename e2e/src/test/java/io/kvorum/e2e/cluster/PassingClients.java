@@ -1,5 +1,6 @@
 package io.kvorum.e2e.cluster;
 
+import static io.kvorum.e2e.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -10,8 +11,8 @@ import io.grpc.StatusRuntimeException;
 import io.kvorum.proto.etcd.KVGrpc;
 import io.kvorum.proto.etcd.PutRequest;
 import io.kvorum.proto.etcd.RangeRequest;
-import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
@@ -27,7 +28,6 @@ final class PassingClients implements AutoCloseable {
   private static final int CLIENTS_PER_MEMBER = 2;
   private static final int CALL_SECONDS = 20;
   private static final int PAUSE_MILLIS = 20;
-  private static final Duration PATIENCE = Duration.ofMinutes(1);
 
   private final List<Thread> threads = new ArrayList<>();
   private final Map<String, ChannelCredentials> lastUsed = new ConcurrentHashMap<>();
@@ -88,15 +88,14 @@ final class PassingClients implements AutoCloseable {
   }
 
   /// Gives the clients other certificates. Returns when nobody uses the previous ones any more.
-  void present(ChannelCredentials next) throws InterruptedException {
+  void present(ChannelCredentials next) {
     credentials = next;
-    long deadlineNanos = System.nanoTime() + PATIENCE.toNanos();
-    while (lastUsed.size() < threads.size()
-        || lastUsed.values().stream().anyMatch(used -> !used.equals(next))) {
-      assertThat(failures).isEmpty();
-      assertThat(System.nanoTime()).as("clients go on").isLessThan(deadlineNanos);
-      TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS);
-    }
+    await("all clients to use the new credentials")
+        .until(
+            () ->
+                !failures.isEmpty()
+                    || Collections.frequency(lastUsed.values(), next) == threads.size());
+    assertThat(failures).isEmpty();
   }
 
   /// Ends the clients, and returns a summary. Fails if there was any failure.

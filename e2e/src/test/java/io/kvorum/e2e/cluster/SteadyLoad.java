@@ -1,5 +1,6 @@
 package io.kvorum.e2e.cluster;
 
+import static io.kvorum.e2e.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.client.Client;
@@ -121,14 +122,10 @@ final class SteadyLoad implements AutoCloseable {
   }
 
   /// Waits until the writers together have got some more writes acknowledged.
-  void awaitMoreWrites() throws InterruptedException {
+  void awaitMoreWrites() {
     int wanted = acknowledged.size() + SOME_WRITES;
-    long deadlineNanos = System.nanoTime() + PATIENCE.toNanos();
-    while (acknowledged.size() < wanted) {
-      assertThat(failures).isEmpty();
-      assertThat(System.nanoTime()).as("writes go on").isLessThan(deadlineNanos);
-      TimeUnit.MILLISECONDS.sleep(10);
-    }
+    await("more writes").until(() -> acknowledged.size() >= wanted || !failures.isEmpty());
+    assertThat(failures).isEmpty();
   }
 
   /// The longest time without an acknowledged write, among the pauses that ended after `nanos`.
@@ -179,20 +176,13 @@ final class SteadyLoad implements AutoCloseable {
   }
 
   /// Shows that keep-alives still work, even if the test took less than the TTL.
-  private void awaitRenewalAfter(long renewals) throws InterruptedException {
-    long deadlineNanos = System.nanoTime() + PATIENCE.toNanos();
-    while (kept.renewals() == renewals) {
-      assertThat(kept.lost()).isNotDone();
-      assertThat(System.nanoTime()).as("the lease is renewed").isLessThan(deadlineNanos);
-      TimeUnit.MILLISECONDS.sleep(10);
-    }
+  private void awaitRenewalAfter(long renewals) {
+    await("a lease renewal").until(() -> kept.renewals() != renewals || kept.lost().isDone());
+    assertThat(kept.lost()).isNotDone();
   }
 
-  private void awaitEvents(int count) throws InterruptedException {
-    long deadlineNanos = System.nanoTime() + PATIENCE.toNanos();
-    while (seen.size() < count && failures.isEmpty() && System.nanoTime() < deadlineNanos) {
-      TimeUnit.MILLISECONDS.sleep(10);
-    }
+  private void awaitEvents(int count) {
+    await(count + " events").until(seen::size, size -> size >= count || !failures.isEmpty());
   }
 
   @Override

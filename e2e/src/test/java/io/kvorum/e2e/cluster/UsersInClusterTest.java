@@ -1,5 +1,6 @@
 package io.kvorum.e2e.cluster;
 
+import static io.kvorum.e2e.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -183,12 +184,8 @@ class UsersInClusterTest {
         .getHash();
   }
 
-  private void awaitDeletionOf(String key) throws InterruptedException {
-    long deadlineNanos = System.nanoTime() + PATIENCE.toNanos();
-    while (root.kv().get(key).join().getCount() > 0) {
-      assertThat(System.nanoTime()).as("the lease ends").isLessThan(deadlineNanos);
-      TimeUnit.MILLISECONDS.sleep(20);
-    }
+  private void awaitDeletionOf(String key) {
+    await("the lease to expire").until(() -> root.kv().get(key).join().getCount() == 0);
   }
 
   /// Changes users, roles and permissions all the time. In between, Alice writes keys for which she
@@ -238,14 +235,10 @@ class UsersInClusterTest {
     }
 
     /// Waits until some more requests have taken effect.
-    void awaitMore() throws InterruptedException {
+    void awaitMore() {
       int wanted = done.get() + SOME;
-      long deadlineNanos = System.nanoTime() + PATIENCE.toNanos();
-      while (done.get() < wanted) {
-        assertThat(end).isNotDone();
-        assertThat(System.nanoTime()).as("users change").isLessThan(deadlineNanos);
-        TimeUnit.MILLISECONDS.sleep(10);
-      }
+      await("more auth changes").until(() -> done.get() >= wanted || end.isDone());
+      assertThat(end).isNotDone();
     }
 
     @Override
