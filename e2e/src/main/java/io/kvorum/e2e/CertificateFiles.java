@@ -21,8 +21,8 @@ import java.util.stream.Stream;
 public final class CertificateFiles {
   private static final String CERTIFICATE = "tls.crt";
   private static final String KEY = "tls.key";
-  private static final String AUTHORITIES = "ca.crt";
-  private static final String REVOKED = "revoked.crl";
+  private static final String TRUSTED_CAS = "ca.crt";
+  private static final String CRL = "revoked.crl";
   private static final String CURRENT = "..data";
 
   private final Path directory;
@@ -33,64 +33,70 @@ public final class CertificateFiles {
   /// How new files take the place of the old ones.
   public enum Replacement {
     /// One after the other: each is written beside the old one, and then moved to its place.
-    ONE_BY_ONE,
+    PER_FILE,
     /// All at once, as in a Kubernetes secret: the files are links into a directory, to which
     /// another link leads, and that link is replaced.
-    AT_ONCE
+    ATOMIC
   }
 
   /// Writes the files. At first, nothing is revoked.
   public CertificateFiles(
-      Path directory, Replacement replacement, X509Bundle presented, Authority trusted)
+      Path directory,
+      Replacement replacement,
+      X509Bundle identity,
+      TestCertificateAuthority trusted)
       throws IOException {
     this.directory = Files.createDirectories(directory);
     this.replacement = replacement;
-    contents.putAll(contentsOf(presented));
-    contents.put(AUTHORITIES, trusted.certificate().getBytes(US_ASCII));
-    contents.put(REVOKED, trusted.revoke());
+    contents.putAll(contentsOf(identity));
+    contents.put(TRUSTED_CAS, trusted.certificate().getBytes(US_ASCII));
+    contents.put(CRL, trusted.revoke());
     replace(Map.copyOf(contents));
   }
 
-  private static Map<String, byte[]> contentsOf(X509Bundle presented) {
+  private static Map<String, byte[]> contentsOf(X509Bundle identity) {
     return Map.of(
         CERTIFICATE,
-        presented.getCertificatePathPEM().getBytes(US_ASCII),
+        identity.getCertificatePathPEM().getBytes(US_ASCII),
         KEY,
-        presented.getPrivateKeyPEM().getBytes(US_ASCII));
+        identity.getPrivateKeyPEM().getBytes(US_ASCII));
   }
 
   /// Replaces the certificate and its key.
-  public void present(X509Bundle presented) throws IOException {
-    replace(contentsOf(presented));
+  public void setCertificate(X509Bundle identity) throws IOException {
+    replace(contentsOf(identity));
   }
 
   /// Replaces the trusted authorities.
-  public void trust(Authority... trusted) throws IOException {
-    String all = Stream.of(trusted).map(Authority::certificate).collect(Collectors.joining("\n"));
-    replace(Map.of(AUTHORITIES, all.getBytes(US_ASCII)));
+  public void trust(TestCertificateAuthority... trusted) throws IOException {
+    String all =
+        Stream.of(trusted)
+            .map(TestCertificateAuthority::certificate)
+            .collect(Collectors.joining("\n"));
+    replace(Map.of(TRUSTED_CAS, all.getBytes(US_ASCII)));
   }
 
   /// Replaces the revocation list.
   ///
   /// @param list in DER form; anything else makes the file unusable
-  public void revoke(byte[] list) throws IOException {
-    replace(Map.of(REVOKED, list));
+  public void setCrl(byte[] crl) throws IOException {
+    replace(Map.of(CRL, crl));
   }
 
   private void replace(Map<String, byte[]> changed) throws IOException {
     contents.putAll(changed);
     switch (replacement) {
-      case ONE_BY_ONE -> {
+      case PER_FILE -> {
         for (Map.Entry<String, byte[]> file : changed.entrySet()) {
           Path written = Files.write(directory.resolve("new"), file.getValue());
           moveTo(file.getKey(), written);
         }
       }
-      case AT_ONCE -> exchangeDirectory();
+      case ATOMIC -> swapDirectory();
     }
   }
 
-  private void exchangeDirectory() throws IOException {
+  private void swapDirectory() throws IOException {
     Path old = directory.resolve(".." + generation);
     generation++;
     Path next = Files.createDirectory(directory.resolve(".." + generation));
@@ -120,13 +126,13 @@ public final class CertificateFiles {
   }
 
   /// The PEM file with the certificates of the trusted authorities.
-  public Path authorities() {
-    return directory.resolve(AUTHORITIES);
+  public Path trustedCas() {
+    return directory.resolve(TRUSTED_CAS);
   }
 
   /// The DER file with the revocation list.
-  public Path revoked() {
-    return directory.resolve(REVOKED);
+  public Path crl() {
+    return directory.resolve(CRL);
   }
 
   /// The flags with which a server uses these files for clients and for other members, and demands
@@ -138,14 +144,14 @@ public final class CertificateFiles {
                 Stream.of(
                     "--%scert-file=%s".formatted(side, certificate()),
                     "--%skey-file=%s".formatted(side, key()),
-                    "--%strusted-ca-file=%s".formatted(side, authorities()),
+                    "--%strusted-ca-file=%s".formatted(side, trustedCas()),
                     "--%sclient-cert-auth".formatted(side)))
         .toList();
   }
 
   /// The flags with which a server also reads the revocation list.
   public List<String> revocationFlags() {
-    return List.of("--client-crl-file=" + revoked(), "--peer-crl-file=" + revoked());
+    return List.of("--client-crl-file=" + crl(), "--peer-crl-file=" + crl());
   }
 
   /// Lets a gRPC client present the certificate, and check the server's. Later replacements do not
@@ -154,7 +160,7 @@ public final class CertificateFiles {
     try {
       return TlsChannelCredentials.newBuilder()
           .keyManager(certificate().toFile(), key().toFile())
-          .trustManager(authorities().toFile())
+          .trustManager(trustedCas().toFile())
           .build();
     } catch (IOException e) {
       throw new UncheckedIOException("cannot read the certificates in " + directory, e);

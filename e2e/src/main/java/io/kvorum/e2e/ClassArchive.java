@@ -28,7 +28,7 @@ final class ClassArchive {
                   StandardOpenOption.WRITE);
           FileLock _ = file.lock()) {
         if (!isNewerThan(archive, jar)) {
-          make(archive, java, jar);
+          create(archive, java, jar);
         }
       }
     }
@@ -43,7 +43,7 @@ final class ClassArchive {
         < 0;
   }
 
-  private static void make(Path archive, List<String> java, String jar) throws IOException {
+  private static void create(Path archive, List<String> java, String jar) throws IOException {
     Path data = Files.createTempDirectory("training");
     List<String> training = new ArrayList<>(java);
     training.addAll(

@@ -22,7 +22,7 @@ public final class Ports {
   private static final int END = 32_768;
 
   private static final FileChannel LOCKS = locks();
-  private static final BitSet OURS = new BitSet(END);
+  private static final BitSet RESERVED = new BitSet(END);
 
   /// Runs through all ports in turn, so that a port is not handed out again soon.
   private static int next = ThreadLocalRandom.current().nextInt(END - FIRST);
@@ -34,7 +34,7 @@ public final class Ports {
     for (int i = FIRST; i < END; i++) {
       int port = FIRST + next;
       next = (next + 1) % (END - FIRST);
-      if (isOurs(port) && isFree(port)) {
+      if (tryReserve(port) && isFree(port)) {
         return port;
       }
     }
@@ -42,11 +42,11 @@ public final class Ports {
   }
 
   /// Whether this process has the port. Takes the port if no other process has it.
-  static synchronized boolean isOurs(int port) throws IOException {
-    if (!OURS.get(port)) {
-      OURS.set(port, LOCKS.tryLock(port, 1, false) != null);
+  static synchronized boolean tryReserve(int port) throws IOException {
+    if (!RESERVED.get(port)) {
+      RESERVED.set(port, LOCKS.tryLock(port, 1, false) != null);
     }
-    return OURS.get(port);
+    return RESERVED.get(port);
   }
 
   private static boolean isFree(int port) {

@@ -57,38 +57,39 @@ public final class PowerFailure {
   }
 
   /// Removes unsynced data, and returns how much was lost.
-  public Loss strike(RandomGenerator random) throws IOException {
+  public Loss simulate(RandomGenerator random) throws IOException {
     Map<String, Unsynced> files = unsynced();
     long sectors = 0;
-    long growth = 0;
+    long truncated = 0;
     try (Stream<Path> paths = Files.walk(root)) {
       for (Path path : paths.filter(Files::isRegularFile).sorted().toList()) {
         Unsynced file = files.get(name(path));
         if (file != null) {
-          Loss loss = strike(path, file, random);
+          Loss loss = simulate(path, file, random);
           sectors += loss.sectors();
-          growth += loss.growthBytes();
+          truncated += loss.truncatedBytes();
         }
       }
     }
-    return new Loss(sectors, growth);
+    return new Loss(sectors, truncated);
   }
 
   /// What a power failure has removed.
   ///
   /// @param sectors how many overwritten sectors were lost
   /// @param growthBytes by how many bytes files became shorter
-  public record Loss(long sectors, long growthBytes) {}
+  public record Loss(long sectors, long truncatedBytes) {}
 
-  private static Loss strike(Path path, Unsynced file, RandomGenerator random) throws IOException {
+  private static Loss simulate(Path path, Unsynced file, RandomGenerator random)
+      throws IOException {
     long sectors = 0;
-    long growth = 0;
+    long truncated = 0;
     boolean losesAll = random.nextBoolean();
     try (RandomAccessFile content = new RandomAccessFile(path.toFile(), "rw")) {
       long size = content.length();
       if (size > file.syncedSize) {
         long kept = losesAll ? file.syncedSize : random.nextLong(file.syncedSize, size + 1);
-        growth = size - kept;
+        truncated = size - kept;
         content.setLength(kept);
       }
       for (Range range : file.ranges) {
@@ -102,7 +103,7 @@ public final class PowerFailure {
         }
       }
     }
-    return new Loss(sectors, growth);
+    return new Loss(sectors, truncated);
   }
 
   private static final class Unsynced {
@@ -121,13 +122,13 @@ public final class PowerFailure {
     try (Stream<String> lines = Files.lines(journal)) {
       lines.forEach(
           line -> {
-            String[] words = line.split(" ", -1);
+            String[] fields = line.split(" ", -1);
             Unsynced file =
                 files.computeIfAbsent(
-                    words[1], name -> new Unsynced(sizesAtStart.getOrDefault(name, 0L)));
-            long number = Long.parseLong(words[2]);
-            switch (words[0]) {
-              case "W" -> file.ranges.add(new Range(number, number + Long.parseLong(words[3])));
+                    fields[1], name -> new Unsynced(sizesAtStart.getOrDefault(name, 0L)));
+            long number = Long.parseLong(fields[2]);
+            switch (fields[0]) {
+              case "W" -> file.ranges.add(new Range(number, number + Long.parseLong(fields[3])));
               case "S" -> {
                 file.ranges.clear();
                 file.syncedSize = number;

@@ -6,17 +6,17 @@ import java.nio.file.Path;
 
 /// Chooses the random seed of a test run.
 public final class Seeds {
-  private static final long WITHOUT_COMMIT = 20_261;
+  private static final long DEFAULT_SEED = 20_261;
 
   private Seeds() {}
 
   /// The value of `-Dkvorum.seed`, or else a number that follows from the commit, so that each
   /// commit is tested with another seed and can be tested again with the same one.
-  public static long chosen() {
-    return Long.getLong("kvorum.seed", ofCommit());
+  public static long forThisRun() {
+    return Long.getLong("kvorum.seed", fromCommit());
   }
 
-  private static long ofCommit() {
+  private static long fromCommit() {
     try {
       Process git =
           new ProcessBuilder("git", "rev-parse", "HEAD")
@@ -24,9 +24,9 @@ public final class Seeds {
               .redirectError(ProcessBuilder.Redirect.DISCARD)
               .start();
       String commit = new String(git.getInputStream().readAllBytes(), StandardCharsets.US_ASCII);
-      return commit.length() < 12 ? WITHOUT_COMMIT : Long.parseLong(commit.substring(0, 12), 16);
+      return commit.length() < 12 ? DEFAULT_SEED : Long.parseLong(commit.substring(0, 12), 16);
     } catch (IOException e) {
-      return WITHOUT_COMMIT;
+      return DEFAULT_SEED;
     }
   }
 }

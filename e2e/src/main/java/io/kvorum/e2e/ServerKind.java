@@ -12,7 +12,7 @@ public enum ServerKind {
   /// its own. If `-Dkvorum.launcher` names a script, that script starts the server, as it does for
   /// users.
   KVORUM,
-  /// The etcd of [EtcdPrograms].
+  /// The etcd of [EtcdBinaries].
   ETCD;
 
   private static final String PATCH = System.getProperty("kvorum.server.patch", "");
@@ -28,8 +28,8 @@ public enum ServerKind {
       }
       case ETCD ->
           List.of(
-              EtcdPrograms.find("etcd")
-                  .orElseThrow(() -> new IOException(EtcdPrograms.REMEDY))
+              EtcdBinaries.find("etcd")
+                  .orElseThrow(() -> new IOException(EtcdBinaries.SKIP_REASON))
                   .toString());
     };
   }

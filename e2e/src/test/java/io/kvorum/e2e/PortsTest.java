@@ -23,12 +23,12 @@ class PortsTest {
     int port;
     try (BufferedReader said = other.inputReader(StandardCharsets.US_ASCII)) {
       port = Integer.parseInt(said.readLine());
-      assertFalse(Ports.isOurs(port));
+      assertFalse(Ports.tryReserve(port));
     } finally {
       other.destroyForcibly();
     }
     other.waitFor();
-    assertTrue(Ports.isOurs(port));
+    assertTrue(Ports.tryReserve(port));
   }
 
   /// A process that takes a port, prints its number, and runs until it is killed.

@@ -11,7 +11,7 @@ import io.kvorum.benchmarks.load.Progress;
 import io.kvorum.benchmarks.load.PutLoad;
 import io.kvorum.benchmarks.load.Values;
 import io.kvorum.e2e.Directories;
-import io.kvorum.e2e.EtcdPrograms;
+import io.kvorum.e2e.EtcdBinaries;
 import io.kvorum.e2e.Processes;
 import io.kvorum.e2e.ServerKind;
 import io.kvorum.e2e.cluster.Cluster;
@@ -95,8 +95,8 @@ public final class Backups {
   }
 
   private static String program(String name) throws IOException {
-    return EtcdPrograms.find(name)
-        .orElseThrow(() -> new IOException(EtcdPrograms.REMEDY))
+    return EtcdBinaries.find(name)
+        .orElseThrow(() -> new IOException(EtcdBinaries.SKIP_REASON))
         .toString();
   }
 

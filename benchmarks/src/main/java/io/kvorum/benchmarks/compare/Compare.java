@@ -5,10 +5,10 @@ import static java.util.Objects.requireNonNullElse;
 import io.kvorum.benchmarks.Provenance;
 import io.kvorum.benchmarks.load.BulkWriter;
 import io.kvorum.benchmarks.load.Keys;
-import io.kvorum.e2e.Authority;
 import io.kvorum.e2e.CertificateFiles;
 import io.kvorum.e2e.Directories;
 import io.kvorum.e2e.ServerKind;
+import io.kvorum.e2e.TestCertificateAuthority;
 import io.kvorum.e2e.cluster.Cluster;
 import io.kvorum.e2e.cluster.ClusterBuilder;
 import java.io.IOException;
@@ -187,7 +187,8 @@ public final class Compare implements Callable<Integer> {
       case VALUES -> Stage.valueSizes();
       case TLS -> {
         CertificateFiles files =
-            new Authority("compare").issueTo(directory.resolve("certificates"), "n1", "127.0.0.1");
+            new TestCertificateAuthority("compare")
+                .issueTo(directory.resolve("certificates"), "n1", "127.0.0.1");
         flags.addAll(files.flags());
         yield Stage.tls(files);
       }

@@ -74,7 +74,7 @@ record Stage(String name, int filled, List<String> wrapper, List<Case> cases) {
   static List<Stage> tls(CertificateFiles certificates) throws IOException {
     SslContext encryption =
         GrpcSslContexts.forClient()
-            .trustManager(certificates.authorities().toFile())
+            .trustManager(certificates.trustedCas().toFile())
             .keyManager(certificates.certificate().toFile(), certificates.key().toFile())
             .build();
     PutLoad puts = new PutLoad(FEW, VALUES);

@@ -14,11 +14,11 @@ import java.util.Map;
 /// the system calls that return the time of day. The measurement of durations is not affected.
 public final class ClockJumps {
   private final Path library;
-  private final Path offset;
+  private final Path controlFile;
 
-  private ClockJumps(Path library, Path offset) {
+  private ClockJumps(Path library, Path controlFile) {
     this.library = library;
-    this.offset = offset;
+    this.controlFile = controlFile;
   }
 
   /// Compiles the library with the C compiler `compiler`.
@@ -28,20 +28,20 @@ public final class ClockJumps {
     ClockJumps jumps =
         new ClockJumps(
             CLibrary.compile(compiler, "clockjump", directory), directory.resolve("clock-jump"));
-    Files.write(jumps.offset, new byte[Long.BYTES]);
+    Files.write(jumps.controlFile, new byte[Long.BYTES]);
     return jumps;
   }
 
   /// The environment variables with which the process must be started. It must use the system's C
   /// library.
   Map<String, String> environment() {
-    return Map.of("LD_PRELOAD", library.toString(), "CLOCK_JUMP", offset.toString());
+    return Map.of("LD_PRELOAD", library.toString(), "CLOCK_JUMP", controlFile.toString());
   }
 
   /// Sets the member's clock ahead of the real time by `ahead`, or behind it if that is negative.
   public void jumpTo(Duration ahead) throws IOException {
     ByteBuffer bytes = ByteBuffer.allocate(Long.BYTES).order(ByteOrder.nativeOrder());
-    try (RandomAccessFile file = new RandomAccessFile(offset.toFile(), "rw")) {
+    try (RandomAccessFile file = new RandomAccessFile(controlFile.toFile(), "rw")) {
       file.write(bytes.putLong(ahead.toNanos()).array()); // the process has mapped this file
     }
   }

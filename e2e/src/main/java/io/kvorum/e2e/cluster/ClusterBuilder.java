@@ -1,7 +1,7 @@
 package io.kvorum.e2e.cluster;
 
-import io.kvorum.e2e.Authority;
 import io.kvorum.e2e.ServerKind;
+import io.kvorum.e2e.TestCertificateAuthority;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -26,7 +26,7 @@ public final class ClusterBuilder {
   boolean usesDiscovery;
   boolean usesTls;
   boolean hasExtraTlsPort;
-  Optional<Authority> ca = Optional.empty();
+  Optional<TestCertificateAuthority> ca = Optional.empty();
   OptionalInt diskMebibytes = OptionalInt.empty();
   Optional<Path> compiler = Optional.empty();
   private Optional<List<String>> command = Optional.empty();
@@ -95,7 +95,7 @@ public final class ClusterBuilder {
   }
 
   /// Requires mutual TLS from clients and peers, with certificates issued by `ca`.
-  public ClusterBuilder tls(Authority ca) {
+  public ClusterBuilder tls(TestCertificateAuthority ca) {
     this.ca = Optional.of(ca);
     return tls();
   }

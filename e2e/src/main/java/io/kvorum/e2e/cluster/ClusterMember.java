@@ -9,7 +9,7 @@ import io.grpc.stub.AbstractStub;
 import io.kvorum.e2e.Directories;
 import io.kvorum.e2e.Ports;
 import io.kvorum.e2e.ServerProcess;
-import io.kvorum.e2e.SmallDisk;
+import io.kvorum.e2e.Tmpfs;
 import io.kvorum.proto.etcd.ClusterGrpc;
 import io.kvorum.proto.etcd.KVGrpc;
 import io.kvorum.proto.etcd.MaintenanceGrpc;
@@ -45,7 +45,7 @@ public final class ClusterMember implements AutoCloseable {
   private final int tlsPort = Ports.free();
   private final String clientUrl;
   private final ManagedChannel channel;
-  private final Optional<SmallDisk> disk;
+  private final Optional<Tmpfs> disk;
   private final Optional<ProcessFaults> processFaults;
   private final List<String> flags = new ArrayList<>();
 
@@ -69,7 +69,7 @@ public final class ClusterMember implements AutoCloseable {
             : Optional.empty();
     disk =
         config.diskMebibytes.isPresent()
-            ? Optional.of(SmallDisk.mount(diskRoot, config.diskMebibytes.getAsInt()))
+            ? Optional.of(Tmpfs.mount(diskRoot, config.diskMebibytes.getAsInt()))
             : Optional.empty();
     channel =
         Grpc.newChannelBuilder(endpoint(), InsecureChannelCredentials.create())
@@ -138,7 +138,7 @@ public final class ClusterMember implements AutoCloseable {
   }
 
   /// Present if the cluster was built with [ClusterBuilder#diskMebibytes].
-  public Optional<SmallDisk> disk() {
+  public Optional<Tmpfs> disk() {
     return disk;
   }
 

@@ -25,7 +25,7 @@ import java.util.function.Supplier;
 /// the second, whichever of them has opened the connection. So one direction can be cut while the
 /// other stays open.
 public final class PeerNetwork implements AutoCloseable {
-  private final List<Front> fronts = new ArrayList<>();
+  private final List<PeerListener> listeners = new ArrayList<>();
   private final Map<Route, Link> links = new HashMap<>();
 
   /// The connections from one member to another.
@@ -44,11 +44,13 @@ public final class PeerNetwork implements AutoCloseable {
     forEachRoute(
         members.size(),
         route ->
-            relays.put(route, new Relay(members.get(route.to()), link(route), link(route.back()))));
+            relays.put(
+                route, new Relay(members.get(route.to()), link(route), link(route.reverse()))));
     for (int i = 0; i < members.size(); i++) {
       int member = i;
-      fronts.add(
-          new Front(Ports.free(), () -> isRunning(member), dialled -> connect(dialled, member)));
+      listeners.add(
+          new PeerListener(
+              Ports.free(), () -> isRunning(member), accepted -> connect(accepted, member)));
     }
   }
 
@@ -62,7 +64,7 @@ public final class PeerNetwork implements AutoCloseable {
 
   /// The port at which the other members reach this one.
   int port(int member) {
-    return fronts.get(member).port();
+    return listeners.get(member).port();
   }
 
   /// Holds back everything that is sent on this route.
@@ -103,18 +105,18 @@ public final class PeerNetwork implements AutoCloseable {
     return Objects.requireNonNull(relays.get(route));
   }
 
-  private void connect(Socket dialled, int member) {
+  private void connect(Socket accepted, int member) {
     try {
       List<OptionalLong> running = processes.get();
       OptionalLong owner =
           SocketOwner.of(
-              dialled.getPort(),
-              dialled.getLocalPort(),
+              accepted.getPort(),
+              accepted.getLocalPort(),
               running.stream().flatMapToLong(OptionalLong::stream).toArray());
       if (owner.isPresent()) {
-        relay(new Route(running.indexOf(owner), member)).connect(dialled);
+        relay(new Route(running.indexOf(owner), member)).connect(accepted);
       } else {
-        dialled.close(); // the caller has closed the connection, or has ended
+        accepted.close(); // the caller has closed the connection, or has ended
       }
     } catch (IOException e) {
       throw new UncheckedIOException("cannot find out who has connected to member " + member, e);
@@ -123,7 +125,7 @@ public final class PeerNetwork implements AutoCloseable {
 
   @Override
   public void close() {
-    fronts.forEach(Front::close);
+    listeners.forEach(PeerListener::close);
     relays.values().forEach(Relay::close);
     heal(); // wakes the waiting threads, which then find their sockets closed
   }

@@ -28,7 +28,7 @@ final class SocketOwner {
     if (inode.isPresent()) {
       Path socket = Path.of("socket:[" + inode.get() + "]");
       for (long process : processes) {
-        if (holds(process, socket)) {
+        if (hasOpen(process, socket)) {
           return OptionalLong.of(process);
         }
       }
@@ -53,15 +53,15 @@ final class SocketOwner {
     return Optional.empty();
   }
 
-  private static boolean holds(long process, Path socket) {
+  private static boolean hasOpen(long process, Path socket) {
     try (Stream<Path> files = Files.list(Path.of("/proc", Long.toString(process), "fd"))) {
-      return files.anyMatch(file -> leadsTo(file, socket));
+      return files.anyMatch(file -> linksTo(file, socket));
     } catch (IOException | UncheckedIOException _) {
       return false; // the process has ended
     }
   }
 
-  private static boolean leadsTo(Path file, Path socket) {
+  private static boolean linksTo(Path file, Path socket) {
     try {
       return Files.readSymbolicLink(file).equals(socket);
     } catch (IOException _) {

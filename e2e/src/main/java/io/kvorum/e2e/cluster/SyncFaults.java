@@ -11,11 +11,11 @@ import java.util.Map;
 /// replaces the system's functions that sync files.
 public final class SyncFaults {
   private final Path library;
-  private final Path order;
+  private final Path controlFile;
 
-  private SyncFaults(Path library, Path order) {
+  private SyncFaults(Path library, Path controlFile) {
     this.library = library;
-    this.order = order;
+    this.controlFile = controlFile;
   }
 
   /// Compiles the library with the C compiler `compiler`.
@@ -29,21 +29,21 @@ public final class SyncFaults {
   /// The environment variables with which the process must be started. It must use the system's C
   /// library.
   Map<String, String> environment() {
-    return Map.of("LD_PRELOAD", library.toString(), "SYNC_FAULT", order.toString());
+    return Map.of("LD_PRELOAD", library.toString(), "SYNC_FAULT", controlFile.toString());
   }
 
   /// Makes every sync take longer by `delay`.
   public void delay(Duration delay) throws IOException {
-    Files.writeString(order, "delay " + delay.toMillis());
+    Files.writeString(controlFile, "delay " + delay.toMillis());
   }
 
   /// Makes every sync fail.
   public void fail() throws IOException {
-    Files.writeString(order, "fail");
+    Files.writeString(controlFile, "fail");
   }
 
   /// Ends the fault, including the delay of syncs that are in progress.
   public void heal() throws IOException {
-    Files.deleteIfExists(order);
+    Files.deleteIfExists(controlFile);
   }
 }

@@ -3,7 +3,7 @@ package io.kvorum.e2e.history;
 import io.kvorum.e2e.history.Outcome.Done;
 import io.kvorum.e2e.history.Request.CompareAndPut;
 import io.kvorum.e2e.history.Request.Delete;
-import io.kvorum.e2e.history.Request.PastRange;
+import io.kvorum.e2e.history.Request.HistoricalRange;
 import io.kvorum.e2e.history.Request.Put;
 import io.kvorum.e2e.history.Request.PutAll;
 import io.kvorum.e2e.history.Request.Range;
@@ -24,43 +24,43 @@ import java.util.TreeMap;
 /// compared with the state at its revision, and the order of the revisions with the times of the
 /// operations. The check takes as long as sorting the operations.
 public final class HistoryCheck {
-  private final Committed committed;
+  private final CommittedHistory committed;
   private final List<String> violations = new ArrayList<>();
 
   /// The operation that made each revision.
-  private final NavigableMap<Long, Operation> makers = new TreeMap<>();
+  private final NavigableMap<Long, Operation> writers = new TreeMap<>();
 
   private final Map<String, LeaseRecord> leaseOfKey = new HashMap<>();
 
-  private HistoryCheck(Committed committed, List<LeaseRecord> leases) {
+  private HistoryCheck(CommittedHistory committed, List<LeaseRecord> leases) {
     this.committed = committed;
     leases.forEach(lease -> lease.keys.forEach(key -> leaseOfKey.put(key, lease)));
   }
 
   /// Returns everything that a correct cluster could not have answered. The list is empty if
   /// nothing is wrong.
-  public static List<String> violations(List<Operation> history, Committed committed) {
+  public static List<String> violations(List<Operation> history, CommittedHistory committed) {
     return violations(history, committed, List.of());
   }
 
   /// Like [#violations(List, Committed)], for a history in which leases have ended and so deleted
   /// keys. [LeaseCheck] judges whether they were right to end.
   public static List<String> violations(
-      List<Operation> history, Committed committed, List<LeaseRecord> leases) {
+      List<Operation> history, CommittedHistory committed, List<LeaseRecord> leases) {
     HistoryCheck check = new HistoryCheck(committed, leases);
-    check.requireNoGaps();
-    check.requireOneMakerEach(history);
-    check.requireClock(history);
-    check.requireAnswers(history);
+    check.checkNoGaps();
+    check.checkWrites(history);
+    check.checkRealTimeOrder(history);
+    check.checkResponses(history);
     return check.violations;
   }
 
   @SuppressWarnings("AnnotateFormatMethod") // the annotation would need another dependency
-  private void fail(String text, Object... details) {
-    violations.add(text.formatted(details));
+  private void fail(String format, Object... details) {
+    violations.add(format.formatted(details));
   }
 
-  private void requireNoGaps() {
+  private void checkNoGaps() {
     long expected = committed.revisions().isEmpty() ? 0 : committed.revisions().firstKey();
     for (var revision : committed.revisions().entrySet()) {
       if (revision.getKey() != expected || revision.getValue().isEmpty()) {
@@ -72,7 +72,7 @@ public final class HistoryCheck {
 
   /// An acknowledged write must be in exactly one revision, a refused write in none, and a write
   /// with unknown outcome in at most one. There must be no other changes.
-  private void requireOneMakerEach(List<Operation> history) {
+  private void checkWrites(List<Operation> history) {
     Map<String, List<Long>> revisionsOfValue = new HashMap<>();
     committed
         .revisions()
@@ -91,15 +91,15 @@ public final class HistoryCheck {
       Optional<String> value = valueOf(operation.request());
       if (value.isPresent()) {
         List<Long> found = revisionsOfValue.getOrDefault(value.get(), List.of());
-        requireTimes(operation, found);
-      } else if (isAcknowledgedChange(operation)) {
-        made(operation, revisionOf(operation));
+        checkOccurrences(operation, found);
+      } else if (isAcknowledgedWrite(operation)) {
+        attribute(operation, revisionOf(operation));
       }
     }
-    explainDeletions(history);
+    matchUnknownDeletes(history);
   }
 
-  private void requireTimes(Operation operation, List<Long> found) {
+  private void checkOccurrences(Operation operation, List<Long> found) {
     switch (operation.outcome()) {
       case Done(var revision, var succeeded, _) -> {
         List<Long> expected = succeeded ? List.of(revision) : List.of();
@@ -107,7 +107,7 @@ public final class HistoryCheck {
           fail("lost or repeated: %s is in revisions %s", operation, found);
         }
       }
-      case Outcome.Refused() -> {
+      case Outcome.Rejected() -> {
         if (!found.isEmpty()) {
           fail("not refused: %s was refused, but is in revisions %s", operation, found);
         }
@@ -118,11 +118,11 @@ public final class HistoryCheck {
         }
       }
     }
-    found.stream().limit(1).forEach(revision -> made(operation, revision));
+    found.stream().limit(1).forEach(revision -> attribute(operation, revision));
   }
 
-  private void made(Operation operation, long revision) {
-    Operation other = makers.put(revision, operation);
+  private void attribute(Operation operation, long revision) {
+    Operation other = writers.put(revision, operation);
     if (other != null && !other.equals(operation)) {
       fail("revision %d belongs to two operations: %s and %s", revision, other, operation);
     }
@@ -138,7 +138,7 @@ public final class HistoryCheck {
   /// it, so it may have made any revision that deletes its key and belongs to no other operation.
   /// The earliest operation gets the earliest revision: if any assignment agrees with the times,
   /// this one does.
-  private void explainDeletions(List<Operation> history) {
+  private void matchUnknownDeletes(List<Operation> history) {
     Map<String, List<Operation>> open = new HashMap<>();
     history.stream()
         .filter(operation -> operation.outcome() instanceof Outcome.Unknown)
@@ -153,20 +153,20 @@ public final class HistoryCheck {
         .revisions()
         .forEach(
             (revision, changes) -> {
-              if (!makers.containsKey(revision) && !isEndOfLease(changes)) {
+              if (!writers.containsKey(revision) && !isLeaseDeletion(changes)) {
                 Change first = changes.getFirst();
                 List<Operation> candidates = open.getOrDefault(first.key(), List.of());
                 if (first.value().isEmpty() && !candidates.isEmpty()) {
-                  made(candidates.removeFirst(), revision);
+                  attribute(candidates.removeFirst(), revision);
                 } else {
-                  fail("nobody asked for revision %d: %s", revision, changes);
+                  fail("no operation explains revision %d: %s", revision, changes);
                 }
               }
             });
   }
 
   /// Whether the changes are deletions of keys that all belong to one lease.
-  private boolean isEndOfLease(List<Change> changes) {
+  private boolean isLeaseDeletion(List<Change> changes) {
     LeaseRecord lease = leaseOfKey.get(changes.getFirst().key());
     return lease != null
         && changes.stream()
@@ -174,10 +174,10 @@ public final class HistoryCheck {
   }
 
   /// If one operation returned before another began, it must come first in the order of revisions.
-  private void requireClock(List<Operation> history) {
+  private void checkRealTimeOrder(List<Operation> history) {
     List<Operation> done =
         history.stream().filter(operation -> operation.outcome() instanceof Done).toList();
-    requireNothingOfTheFuture(done);
+    checkNoFutureReads(done);
     List<Operation> byReturn =
         done.stream()
             .filter(HistoryCheck::isLinearizable)
@@ -195,7 +195,7 @@ public final class HistoryCheck {
         }
       }
       long floor = newest.map(HistoryCheck::revisionOf).orElse(0L);
-      long atLeast = isAcknowledgedChange(operation) ? floor + 1 : floor;
+      long atLeast = isAcknowledgedWrite(operation) ? floor + 1 : floor;
       if (revisionOf(operation) < atLeast) {
         fail(
             "stale: %s does not come after %s, which had returned before it began",
@@ -204,12 +204,12 @@ public final class HistoryCheck {
     }
   }
 
-  private void requireNothingOfTheFuture(List<Operation> done) {
+  private void checkNoFutureReads(List<Operation> done) {
     NavigableMap<Long, Long> latestInvocation = new TreeMap<>();
     long latest = Long.MIN_VALUE;
-    for (var made : makers.entrySet()) {
-      latest = Math.max(latest, made.getValue().invokedNanos());
-      latestInvocation.put(made.getKey(), latest);
+    for (var write : writers.entrySet()) {
+      latest = Math.max(latest, write.getValue().invokedNanos());
+      latestInvocation.put(write.getKey(), latest);
     }
     for (Operation operation : done) {
       var seen = latestInvocation.floorEntry(revisionOf(operation));
@@ -221,23 +221,23 @@ public final class HistoryCheck {
 
   /// Every answer must agree with the state at its revision. Every change must have been allowed by
   /// the state before it, even if its client never got the answer.
-  private void requireAnswers(List<Operation> history) {
-    Committed.Replay replay = committed.new Replay();
+  private void checkResponses(List<Operation> history) {
+    CommittedHistory.Replay replay = committed.new Replay();
     history.stream()
         .filter(operation -> operation.outcome() instanceof Done)
         .sorted(Comparator.comparingLong(HistoryCheck::stateRevision))
-        .forEach(operation -> requireAnswer(operation, replay.to(stateRevision(operation))));
-    Committed.Replay before = committed.new Replay();
-    makers.forEach(
+        .forEach(operation -> checkResponse(operation, replay.to(stateRevision(operation))));
+    CommittedHistory.Replay before = committed.new Replay();
+    writers.forEach(
         (revision, operation) -> {
           if (operation.outcome() instanceof Outcome.Unknown) {
             Done done = Done.write(revision);
-            requireAnswer(operation.with(done), before.to(revision - 1));
+            checkResponse(operation.with(done), before.to(revision - 1));
           }
         });
   }
 
-  private void requireAnswer(Operation operation, NavigableMap<String, Pair> state) {
+  private void checkResponse(Operation operation, NavigableMap<String, ObservedKeyValue> state) {
     Done done = (Done) operation.outcome();
     switch (operation.request()) {
       case Put _, PutAll _ -> {}
@@ -247,39 +247,38 @@ public final class HistoryCheck {
         }
       }
       case CompareAndPut(var key, var expected, _) -> {
-        Pair pair = state.get(key);
-        boolean holds = expected == (pair == null ? 0 : pair.modRevision());
+        ObservedKeyValue current = state.get(key);
+        boolean holds = expected == (current == null ? 0 : current.modRevision());
         if (holds != done.succeeded()) {
-          fail("wrong decision: %s compared with %s", operation, Optional.ofNullable(pair));
+          fail("wrong decision: %s compared with %s", operation, Optional.ofNullable(current));
         }
       }
-      case Range(var from, var to, _) ->
-          requireState(operation, state.subMap(from, true, to, false));
-      case PastRange(var from, var to, _) ->
-          requireState(operation, state.subMap(from, true, to, false));
+      case Range(var from, var to, _) -> checkState(operation, state.subMap(from, true, to, false));
+      case HistoricalRange(var from, var to, _) ->
+          checkState(operation, state.subMap(from, true, to, false));
     }
   }
 
-  private void requireState(Operation operation, NavigableMap<String, Pair> state) {
-    List<Pair> expected = List.copyOf(state.values());
-    if (!expected.equals(((Done) operation.outcome()).pairs())) {
+  private void checkState(Operation operation, NavigableMap<String, ObservedKeyValue> state) {
+    List<ObservedKeyValue> expected = List.copyOf(state.values());
+    if (!expected.equals(((Done) operation.outcome()).keyValues())) {
       fail("wrong state: %s should show %s", operation, expected);
     }
   }
 
   /// The revision whose state determines the answer. For a change, this is the revision before it.
   private static long stateRevision(Operation operation) {
-    if (operation.request() instanceof PastRange(_, _, var revision)) {
+    if (operation.request() instanceof HistoricalRange(_, _, var revision)) {
       return revision;
     }
-    return isAcknowledgedChange(operation) ? revisionOf(operation) - 1 : revisionOf(operation);
+    return isAcknowledgedWrite(operation) ? revisionOf(operation) - 1 : revisionOf(operation);
   }
 
   private static long revisionOf(Operation operation) {
     return operation.outcome() instanceof Done done ? done.revision() : 0;
   }
 
-  private static boolean isAcknowledgedChange(Operation operation) {
+  private static boolean isAcknowledgedWrite(Operation operation) {
     return operation.request() instanceof Write
         && operation.outcome() instanceof Done(_, var succeeded, _)
         && succeeded;
@@ -294,7 +293,7 @@ public final class HistoryCheck {
       case Put(_, var value) -> Optional.of(value);
       case CompareAndPut(_, _, var value) -> Optional.of(value);
       case PutAll(var changes) -> changes.getFirst().value();
-      case Delete _, Range _, PastRange _ -> Optional.empty();
+      case Delete _, Range _, HistoricalRange _ -> Optional.empty();
     };
   }
 }

@@ -17,7 +17,8 @@ public final class LeaseCheck {
   /// @param graceNanos by how much a lease may outlive its TTL: the sum of the time to elect a
   ///   leader, the interval at which remaining TTLs are written to the log, and the interval at
   ///   which deadlines are checked
-  public static List<String> violations(LeaseRecord lease, Committed committed, long graceNanos) {
+  public static List<String> violations(
+      LeaseRecord lease, CommittedHistory committed, long graceNanos) {
     List<String> violations = new ArrayList<>();
     String name = "lease %x".formatted(lease.id);
     long promisedNanos = Long.MIN_VALUE;
@@ -27,7 +28,7 @@ public final class LeaseCheck {
       latestEndNanos =
           Math.max(latestEndNanos, renewal.returnedNanos() + lease.ttlNanos + graceNanos);
       if (lease.goneNanos.isPresent() && renewal.invokedNanos() > lease.goneNanos.getAsLong()) {
-        violations.add(name + " was renewed after its end");
+        violations.add(name + " was renewed after it was gone");
       }
     }
     if (!lease.isRevoked
@@ -40,13 +41,13 @@ public final class LeaseCheck {
       violations.add(
           "%s lived %d ns too long".formatted(name, lease.aliveNanos.getAsLong() - latestEndNanos));
     }
-    violations.addAll(partialEnds(lease, committed));
+    violations.addAll(atomicityViolations(lease, committed));
     return violations;
   }
 
   /// Checks only that the keys of a lease were deleted completely and in one revision, and ignores
   /// the time.
-  public static List<String> partialEnds(LeaseRecord lease, Committed committed) {
+  public static List<String> atomicityViolations(LeaseRecord lease, CommittedHistory committed) {
     Set<Long> revisions = new TreeSet<>();
     Set<String> written = new TreeSet<>();
     Set<String> deleted = new TreeSet<>();

@@ -10,9 +10,10 @@ public sealed interface Outcome {
   /// @param succeeded whether a write changed anything: a delete found its key, or a comparison
   ///   held
   /// @param pairs the pairs that a range returned, in order
-  record Done(long revision, boolean succeeded, List<Pair> pairs) implements Outcome {
+  record Done(long revision, boolean succeeded, List<ObservedKeyValue> keyValues)
+      implements Outcome {
     public Done {
-      pairs = List.copyOf(pairs);
+      keyValues = List.copyOf(keyValues);
     }
 
     public static Done write(long revision) {
@@ -25,7 +26,7 @@ public sealed interface Outcome {
   }
 
   /// The request failed with an error which says that it had no effect.
-  record Refused() implements Outcome {}
+  record Rejected() implements Outcome {}
 
   /// The request failed, for example with a timeout or a broken connection, and may have had an
   /// effect.

@@ -55,5 +55,5 @@ public sealed interface Request {
 
   /// Reads every key in `[from, to)` as it was at a revision that is not compacted. The header of
   /// the answer still names the newest revision.
-  record PastRange(String from, String to, long revision) implements Request {}
+  record HistoricalRange(String from, String to, long revision) implements Request {}
 }

@@ -20,21 +20,21 @@ public final class WatchCheck {
   ///
   /// @param sentRevision the watcher has had enough time to receive all events up to this revision
   public static List<String> violations(
-      WatchRecord record, Committed committed, long sentRevision) {
+      WatchRecord record, CommittedHistory committed, long sentRevision) {
     WatchCheck check = new WatchCheck(record);
-    List<Event> received = check.requireOrder();
-    check.requireHistory(received, committed, sentRevision);
+    List<Event> received = check.checkOrder();
+    check.checkAgainstHistory(received, committed, sentRevision);
     return check.violations;
   }
 
   @SuppressWarnings("AnnotateFormatMethod") // the annotation would need another dependency
-  private void fail(String text, Object... details) {
-    violations.add(text.formatted(details));
+  private void fail(String format, Object... details) {
+    violations.add(format.formatted(details));
   }
 
   /// Checks the rules that need no history: order, whole revisions, and progress notices. Returns
   /// all events.
-  private List<Event> requireOrder() {
+  private List<Event> checkOrder() {
     List<Event> received = new ArrayList<>();
     long sentTo = record.startRevision - 1;
     for (Response response : record.responses) {
@@ -47,7 +47,7 @@ public final class WatchCheck {
               fail("%s came, but everything up to revision %d had been sent", event, floor);
             }
             if (event.revision() < sentTo) {
-              fail("%s came after revision %d", event, sentTo);
+              fail("%s arrived after revision %d", event, sentTo);
             }
             sentTo = Math.max(sentTo, event.revision());
           }
@@ -59,9 +59,10 @@ public final class WatchCheck {
   }
 
   /// Checks that the events are exactly the changes of the watched keys, in order.
-  private void requireHistory(List<Event> received, Committed committed, long sentRevision) {
+  private void checkAgainstHistory(
+      List<Event> received, CommittedHistory committed, long sentRevision) {
     int next = 0;
-    long progress = newestProgress();
+    long progress = highestProgress();
     for (var revision : committed.revisions().tailMap(record.startRevision, true).entrySet()) {
       for (Change change : revision.getValue()) {
         if (change.key().compareTo(record.from) < 0 || change.key().compareTo(record.to) >= 0) {
@@ -73,7 +74,7 @@ public final class WatchCheck {
         } else if (next < received.size()
             || revision.getKey() <= Math.max(progress, sentRevision)) {
           String found = next < received.size() ? received.get(next).toString() : "nothing";
-          fail("%s is missing, %s came in its place", expected, found);
+          fail("%s is missing; received %s instead", expected, found);
           return;
         }
       }
@@ -84,7 +85,7 @@ public final class WatchCheck {
   }
 
   /// The highest revision that a progress notice has named.
-  private long newestProgress() {
+  private long highestProgress() {
     long highest = 0;
     for (Response response : record.responses) {
       if (response instanceof Response.Progress(var revision)) {

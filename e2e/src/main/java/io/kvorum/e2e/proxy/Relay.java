@@ -61,57 +61,57 @@ public final class Relay {
                 sockets.add(client);
                 server.connect(target);
                 sockets.add(server);
-                pass(client, server, forward);
-                pass(server, client, backward);
+                pump(client, server, forward);
+                pump(server, client, backward);
                 if (isClosed) {
                   reset();
                 }
               } catch (IOException _) {
-                end(client, server);
+                abortBoth(client, server);
               }
             });
   }
 
-  private void pass(Socket from, Socket to, Link link) {
-    BlockingQueue<Chunk> underWay = new ArrayBlockingQueue<>(CHUNKS);
-    Thread.ofVirtual().name("proxy-read").start(() -> read(from, to, underWay));
-    Thread.ofVirtual().name("proxy-write").start(() -> write(from, to, underWay, link));
+  private void pump(Socket from, Socket to, Link link) {
+    BlockingQueue<Chunk> inFlight = new ArrayBlockingQueue<>(CHUNKS);
+    Thread.ofVirtual().name("proxy-read").start(() -> read(from, to, inFlight));
+    Thread.ofVirtual().name("proxy-write").start(() -> write(from, to, inFlight, link));
   }
 
-  private void read(Socket from, Socket to, BlockingQueue<Chunk> underWay) {
+  private void read(Socket from, Socket to, BlockingQueue<Chunk> inFlight) {
     byte[] buffer = new byte[CHUNK_BYTES];
     try {
       try {
         var in = from.getInputStream();
         for (int read = in.read(buffer); read >= 0; read = in.read(buffer)) {
-          underWay.put(new Chunk(ByteBuffer.wrap(Arrays.copyOf(buffer, read)), System.nanoTime()));
+          inFlight.put(new Chunk(ByteBuffer.wrap(Arrays.copyOf(buffer, read)), System.nanoTime()));
         }
       } catch (IOException _) {
-        end(from, to); // passes a reset on to the other side
+        abortBoth(from, to); // passes a reset on to the other side
       }
-      underWay.put(Chunk.END);
+      inFlight.put(Chunk.END);
     } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
     }
   }
 
-  private void write(Socket from, Socket to, BlockingQueue<Chunk> underWay, Link link) {
+  private void write(Socket from, Socket to, BlockingQueue<Chunk> inFlight, Link link) {
     boolean isBroken = false;
     try {
-      for (Chunk chunk = underWay.take(); chunk.bytes().hasRemaining(); chunk = underWay.take()) {
+      for (Chunk chunk = inFlight.take(); chunk.bytes().hasRemaining(); chunk = inFlight.take()) {
         link.await(chunk.arrivedNanos());
-        isBroken = isBroken || !hasWritten(to, chunk);
+        isBroken = isBroken || !tryWrite(to, chunk);
         if (isBroken) {
-          end(from, to); // keeps taking chunks, so that the reader is not blocked
+          abortBoth(from, to); // keeps taking chunks, so that the reader is not blocked
         }
       }
     } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
     }
-    endOf(from, to);
+    halfClose(from, to);
   }
 
-  private static boolean hasWritten(Socket to, Chunk chunk) {
+  private static boolean tryWrite(Socket to, Chunk chunk) {
     try {
       to.getOutputStream().write(chunk.bytes().array());
       return true;
@@ -122,7 +122,7 @@ public final class Relay {
 
   /// Called when one direction has ended or is broken. Closes both sockets if the other direction
   /// has ended, too.
-  private void endOf(Socket from, Socket to) {
+  private void halfClose(Socket from, Socket to) {
     try {
       to.shutdownOutput();
       if (from.isOutputShutdown()) {
@@ -132,12 +132,12 @@ public final class Relay {
         to.close();
       }
     } catch (IOException _) {
-      end(from, to);
+      abortBoth(from, to);
     }
   }
 
   /// Resets both sockets, which also wakes the threads that read or write them.
-  private void end(Socket one, Socket other) {
+  private void abortBoth(Socket one, Socket other) {
     sockets.remove(one);
     sockets.remove(other);
     abort(one);

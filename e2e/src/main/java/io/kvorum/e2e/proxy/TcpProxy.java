@@ -19,15 +19,15 @@ public final class TcpProxy implements AutoCloseable {
     BACKWARD
   }
 
-  private final ServerSocket listening;
+  private final ServerSocket serverSocket;
   private final InetSocketAddress target;
   private final Link forward = new Link();
   private final Link backward = new Link();
   private final Relay relay;
   private volatile boolean isRefusing;
 
-  private TcpProxy(ServerSocket listening, InetSocketAddress target) {
-    this.listening = listening;
+  private TcpProxy(ServerSocket serverSocket, InetSocketAddress target) {
+    this.serverSocket = serverSocket;
     this.target = target;
     this.relay = new Relay(target, forward, backward);
   }
@@ -41,7 +41,7 @@ public final class TcpProxy implements AutoCloseable {
   }
 
   public int port() {
-    return listening.getLocalPort();
+    return serverSocket.getLocalPort();
   }
 
   /// Holds back all data in this direction, on present and new connections.
@@ -82,7 +82,7 @@ public final class TcpProxy implements AutoCloseable {
   @Override
   public void close() {
     try {
-      listening.close();
+      serverSocket.close();
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -93,7 +93,7 @@ public final class TcpProxy implements AutoCloseable {
   private void accept() {
     try {
       while (true) {
-        Socket client = listening.accept();
+        Socket client = serverSocket.accept();
         if (isRefusing) {
           Relay.abort(client);
         } else {
@@ -101,7 +101,7 @@ public final class TcpProxy implements AutoCloseable {
         }
       }
     } catch (IOException e) {
-      if (!listening.isClosed()) {
+      if (!serverSocket.isClosed()) {
         throw new UncheckedIOException(
             "the proxy before " + target + " cannot accept connections", e);
       }

@@ -1,9 +1,9 @@
 package io.kvorum.e2e.badinput;
 
 import io.grpc.ChannelCredentials;
-import io.kvorum.e2e.Authority;
-import io.kvorum.e2e.HandshakeCrowd;
 import io.kvorum.e2e.ServerProcess;
+import io.kvorum.e2e.StalledHandshakes;
+import io.kvorum.e2e.TestCertificateAuthority;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -22,7 +22,7 @@ class EndlessHandshakesTest {
 
   @Test
   void thousandHandshakesThatNeverEnd_delayNobody() throws Exception {
-    Authority authority = new Authority("authority");
+    TestCertificateAuthority authority = new TestCertificateAuthority("authority");
     ChannelCredentials user = authority.issueTo(directory.resolve("user"), "user").credentials();
     try (ServerProcess server =
             ServerProcess.withTls(
@@ -30,7 +30,7 @@ class EndlessHandshakesTest {
                 authority.issueTo(directory.resolve("server"), "server", "127.0.0.1"),
                 List.of());
         OrdinaryClient ordinary = OrdinaryClient.start(connected(server, user), "ordinary/", 200);
-        HandshakeCrowd _ = HandshakeCrowd.begin(server.clientPort(), HANDSHAKES)) {
+        StalledHandshakes _ = StalledHandshakes.open(server.clientPort(), HANDSHAKES)) {
       for (int i = 0; i < NEW_CLIENTS; i++) {
         try (TestClient client = TestClient.of(server, user)) {
           long _ = client.put("new/" + i, "served");

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import com.google.protobuf.ByteString;
 import io.grpc.StatusRuntimeException;
 import io.kvorum.e2e.ServerProcess;
-import io.kvorum.e2e.SmallDisk;
+import io.kvorum.e2e.Tmpfs;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -31,7 +31,7 @@ class FullDiskTest {
   @BeforeEach
   void check() throws Exception {
     assumeTrue(
-        SmallDisk.isAvailable(directory),
+        Tmpfs.isAvailable(directory),
         "needs to mount a tmpfs: run as root with the capability SYS_ADMIN");
   }
 
@@ -39,7 +39,7 @@ class FullDiskTest {
   @ValueSource(ints = {1, 10})
   void newDirectory_withoutRoom_endsTheServerAndIsUsedOnceThereIsSome(int mebibytes)
       throws Exception {
-    try (SmallDisk disk = SmallDisk.mount(directory.resolve("disk"), mebibytes)) {
+    try (Tmpfs disk = Tmpfs.mount(directory.resolve("disk"), mebibytes)) {
       int written = writeUntilItEnds(disk, 0);
       disk.resize(AMPLE_MIB);
       verify(disk, written);
@@ -48,7 +48,7 @@ class FullDiskTest {
 
   @Test
   void knownDirectory_withoutRoom_endsTheServerAndKeepsAll() throws Exception {
-    try (SmallDisk disk = SmallDisk.mount(directory.resolve("disk"), 300)) {
+    try (Tmpfs disk = Tmpfs.mount(directory.resolve("disk"), 300)) {
       int written;
       try (ServerProcess server = start(disk);
           TestClient client = TestClient.of(server)) {
@@ -61,14 +61,14 @@ class FullDiskTest {
 
       written = writeUntilItEnds(disk, written);
 
-      disk.makeRoom();
+      disk.freeSpace();
       verify(disk, written);
     }
   }
 
   @Test
   void runningServer_whoseDiskFillsUp_stopsAndLosesNothingAcknowledged() throws Exception {
-    try (SmallDisk disk = SmallDisk.mount(directory.resolve("disk"), 300)) {
+    try (Tmpfs disk = Tmpfs.mount(directory.resolve("disk"), 300)) {
       int written = 0;
       try (ServerProcess server = start(disk);
           TestClient client = TestClient.of(server)) {
@@ -78,14 +78,14 @@ class FullDiskTest {
         disk.fill();
         written = writeUntilBroken(server, client, written);
       }
-      disk.makeRoom();
+      disk.freeSpace();
       verify(disk, written);
     }
   }
 
   /// Starts a server on a full disk. It must report the problem and end, either at once or after a
   /// few writes, because it may first reuse some free pages.
-  private int writeUntilItEnds(SmallDisk disk, int from) throws Exception {
+  private int writeUntilItEnds(Tmpfs disk, int from) throws Exception {
     try (ServerProcess server = start(disk);
         TestClient client = TestClient.of(server)) {
       return writeUntilBroken(server, client, from);
@@ -123,7 +123,7 @@ class FullDiskTest {
   }
 
   /// Checks that every acknowledged write is there, and that the server accepts more.
-  private void verify(SmallDisk disk, int written) throws IOException {
+  private void verify(Tmpfs disk, int written) throws IOException {
     try (ServerProcess server = start(disk);
         TestClient client = TestClient.of(server)) {
       for (int number = 0; number < written; number++) {
@@ -142,7 +142,7 @@ class FullDiskTest {
     return ByteString.copyFrom(bytes);
   }
 
-  private ServerProcess start(SmallDisk disk) throws IOException {
+  private ServerProcess start(Tmpfs disk) throws IOException {
     return ServerProcess.kvorum(directory, "--data-dir=" + disk.root().resolve("data"));
   }
 }

@@ -1,9 +1,9 @@
 package io.kvorum.e2e.badinput;
 
-import io.kvorum.e2e.Authority;
 import io.kvorum.e2e.CertificateFiles;
 import io.kvorum.e2e.Ports;
 import io.kvorum.e2e.ServerProcess;
+import io.kvorum.e2e.TestCertificateAuthority;
 import io.netty.pkitesting.X509Bundle;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -25,7 +25,7 @@ class FuzzedPortsTest {
 
   @Test
   void malformedInput_sentToAllPorts_hurtsNobody() throws Exception {
-    Authority authority = new Authority("authority");
+    TestCertificateAuthority authority = new TestCertificateAuthority("authority");
     X509Bundle user = authority.issue("user", "127.0.0.1");
     int peerPort = Ports.free();
     int encryptedPeerPort = Ports.free();
@@ -48,7 +48,7 @@ class FuzzedPortsTest {
     return FuzzedMember.of(server, TestClient.of(server));
   }
 
-  private FuzzedMember encrypted(int peerPort, Authority authority, X509Bundle user)
+  private FuzzedMember encrypted(int peerPort, TestCertificateAuthority authority, X509Bundle user)
       throws IOException {
     Path home = Files.createDirectory(directory.resolve("encrypted"));
     ServerProcess server =
@@ -60,7 +60,7 @@ class FuzzedPortsTest {
             "--listen-peer-urls=https://127.0.0.1:" + peerPort);
     CertificateFiles files =
         new CertificateFiles(
-            home.resolve("user"), CertificateFiles.Replacement.ONE_BY_ONE, user, authority);
+            home.resolve("user"), CertificateFiles.Replacement.PER_FILE, user, authority);
     return FuzzedMember.of(server, TestClient.of(server, files.credentials()));
   }
 

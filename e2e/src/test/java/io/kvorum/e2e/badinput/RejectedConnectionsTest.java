@@ -4,11 +4,11 @@ import static io.kvorum.e2e.Polling.await;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.e2e.Authority;
 import io.kvorum.e2e.CertificateFiles;
 import io.kvorum.e2e.OperatorWords;
 import io.kvorum.e2e.Ports;
 import io.kvorum.e2e.ServerProcess;
+import io.kvorum.e2e.TestCertificateAuthority;
 import io.netty.pkitesting.X509Bundle;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -45,7 +45,8 @@ class RejectedConnectionsTest {
       Pattern.compile(
           "rejected connection on (client|peer) endpoint.*\"remote-addr\":\"([^\"]+)\"");
 
-  private static final Authority AUTHORITY = new Authority("authority");
+  private static final TestCertificateAuthority AUTHORITY =
+      new TestCertificateAuthority("authority");
   private static final X509Bundle ACCEPTED = AUTHORITY.issue("user", NAME, "127.0.0.1");
   private static final X509Bundle REVOKED = AUTHORITY.issue("revoked", NAME, "127.0.0.1");
 
@@ -80,14 +81,14 @@ class RejectedConnectionsTest {
   @BeforeAll
   static void start() throws IOException {
     CertificateFiles own = AUTHORITY.issueTo(directory.resolve("own"), "server", "127.0.0.1");
-    own.revoke(AUTHORITY.revoke(REVOKED));
+    own.setCrl(AUTHORITY.revoke(REVOKED));
     server =
         ServerProcess.withTls(
             directory,
             own,
             List.of(Listener.GRPC.url("https"), Listener.WITHOUT_TLS.url("http")),
-            "--client-crl-file=" + own.revoked(),
-            "--peer-crl-file=" + own.revoked(),
+            "--client-crl-file=" + own.crl(),
+            "--peer-crl-file=" + own.crl(),
             "--client-cert-allowed-hostname=" + NAME,
             "--listen-client-http-urls=" + Listener.HTTP.url("https"),
             "--listen-peer-urls=" + Listener.PEERS.url("https"),
@@ -182,7 +183,7 @@ class RejectedConnectionsTest {
           new Mistake(
               "an authority that only has the same name",
               listener,
-              presenting(new Authority("authority").issue("user", NAME)),
+              presenting(new TestCertificateAuthority("authority").issue("user", NAME)),
               "unknown_ca" + orLost,
               "the certificate of CN=user is not accepted"),
           // Last, because the next handshake uses the JDK's engine, whose alerts say less.

@@ -3,7 +3,7 @@ package io.kvorum.e2e.clients;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.kvorum.e2e.EtcdPrograms;
+import io.kvorum.e2e.EtcdBinaries;
 import io.kvorum.e2e.ServerKind;
 import io.kvorum.e2e.ServerProcess;
 import io.kvorum.e2e.clients.ExternalProgram.Printed;
@@ -83,7 +83,8 @@ final class ControlPair implements AutoCloseable {
 
   ControlPair(Kind kind, Path directory) throws IOException {
     this.kind = kind;
-    assumeTrue(kind == Kind.CLIENTS || EtcdPrograms.find("etcd").isPresent(), EtcdPrograms.REMEDY);
+    assumeTrue(
+        kind == Kind.CLIENTS || EtcdBinaries.find("etcd").isPresent(), EtcdBinaries.SKIP_REASON);
     model =
         new Side(
             ControlProgram.ETCDCTL,

@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.etcd.jetcd.ByteSequence;
 import io.kvorum.client.Client;
-import io.kvorum.e2e.Authority;
 import io.kvorum.e2e.CertificateFiles;
 import io.kvorum.e2e.ServerProcess;
+import io.kvorum.e2e.TestCertificateAuthority;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -33,7 +33,7 @@ class EncryptedClientsTest {
 
   @BeforeAll
   static void start() throws Exception {
-    Authority authority = new Authority("authority");
+    TestCertificateAuthority authority = new TestCertificateAuthority("authority");
     user = authority.issueTo(directory.resolve("user"), "user");
     socketUrl = "unixs://" + directory.resolve("localhost"); // etcdctl expects this host's name
     server =
@@ -58,7 +58,7 @@ class EncryptedClientsTest {
     ExternalProgram program =
         control
             .in(directory)
-            .with("ETCDCTL_CACERT", user.authorities().toString())
+            .with("ETCDCTL_CACERT", user.trustedCas().toString())
             .with("ETCDCTL_CERT", user.certificate().toString())
             .with("ETCDCTL_KEY", user.key().toString());
     for (String endpoint : endpoints) {
@@ -93,7 +93,7 @@ class EncryptedClientsTest {
 
     assertThat(
             grpcurl.succeed(
-                "-cacert=" + user.authorities(),
+                "-cacert=" + user.trustedCas(),
                 "-cert=" + user.certificate(),
                 "-key=" + user.key(),
                 server.endpoint(),
@@ -111,7 +111,7 @@ class EncryptedClientsTest {
                 "--silent",
                 version,
                 "--cacert",
-                user.authorities().toString(),
+                user.trustedCas().toString(),
                 "--cert",
                 user.certificate().toString(),
                 "--key",
@@ -128,7 +128,7 @@ class EncryptedClientsTest {
   void kvorumClient_withCertificate_readsWhatItWrote() {
     try (Client client =
         Client.builder(url)
-            .trustedAuthorities(user.authorities())
+            .trustedAuthorities(user.trustedCas())
             .certificate(user.certificate(), user.key())
             .build()) {
       client.kv().put("java", "1").join();
@@ -146,7 +146,7 @@ class EncryptedClientsTest {
             .sslContext(
                 context ->
                     context
-                        .trustManager(user.authorities().toFile())
+                        .trustManager(user.trustedCas().toFile())
                         .keyManager(user.certificate().toFile(), user.key().toFile()))
             .build()) {
       client.getKVClient().put(key, key).get();

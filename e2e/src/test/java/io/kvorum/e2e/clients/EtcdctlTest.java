@@ -3,7 +3,7 @@ package io.kvorum.e2e.clients;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.kvorum.e2e.EtcdPrograms;
+import io.kvorum.e2e.EtcdBinaries;
 import io.kvorum.e2e.ServerKind;
 import io.kvorum.e2e.ServerProcess;
 import java.io.BufferedReader;
@@ -50,7 +50,8 @@ class EtcdctlTest {
   static void start(ServerKind kind, ControlProgram control, @TempDir Path directory)
       throws Exception {
     assumeTrue(
-        kind == ServerKind.KVORUM || EtcdPrograms.find("etcd").isPresent(), EtcdPrograms.REMEDY);
+        kind == ServerKind.KVORUM || EtcdBinaries.find("etcd").isPresent(),
+        EtcdBinaries.SKIP_REASON);
     ExternalProgram program = control.in(directory);
     server = ServerProcess.start(kind.command(), directory);
     etcdctl = program.with("ETCDCTL_ENDPOINTS", server.endpoint());

@@ -3,7 +3,7 @@ package io.kvorum.e2e.clients;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.kvorum.e2e.EtcdPrograms;
+import io.kvorum.e2e.EtcdBinaries;
 import io.kvorum.e2e.Processes;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -40,8 +40,8 @@ record ExternalProgram(List<String> command, Path directory, Map<String, String>
 
   /// Finds the current etcdctl, or skips the test.
   static ExternalProgram etcdctl(Path directory) {
-    var found = EtcdPrograms.find("etcdctl");
-    assumeTrue(found.isPresent(), EtcdPrograms.REMEDY);
+    var found = EtcdBinaries.find("etcdctl");
+    assumeTrue(found.isPresent(), EtcdBinaries.SKIP_REASON);
     return of(found.orElseThrow(), directory);
   }
 

@@ -1,7 +1,7 @@
 package io.kvorum.e2e.clients;
 
-import io.kvorum.e2e.Authority;
 import io.kvorum.e2e.ServerProcess;
+import io.kvorum.e2e.TestCertificateAuthority;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -15,7 +15,8 @@ import org.junit.jupiter.api.io.TempDir;
 /// Clients in other languages can be generated from `proto/`. They are tried on a server without
 /// TLS, and on one that demands certificates.
 class GeneratedStubsTest {
-  private static final Authority AUTHORITY = new Authority("authority");
+  private static final TestCertificateAuthority AUTHORITY =
+      new TestCertificateAuthority("authority");
 
   @TempDir private static Path servers;
   private static ServerProcess plain;

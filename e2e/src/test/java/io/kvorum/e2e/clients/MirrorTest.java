@@ -8,12 +8,12 @@ import io.kvorum.client.Get;
 import io.kvorum.client.Put;
 import io.kvorum.client.WatchListener;
 import io.kvorum.client.WatchSpec;
-import io.kvorum.e2e.Authority;
 import io.kvorum.e2e.CertificateFiles;
-import io.kvorum.e2e.EtcdPrograms;
+import io.kvorum.e2e.EtcdBinaries;
 import io.kvorum.e2e.Ports;
 import io.kvorum.e2e.ServerKind;
 import io.kvorum.e2e.ServerProcess;
+import io.kvorum.e2e.TestCertificateAuthority;
 import io.kvorum.e2e.proxy.TcpProxy;
 import io.kvorum.proto.etcd.LeaseStatus;
 import io.kvorum.proto.mvcc.Event;
@@ -51,7 +51,7 @@ class MirrorTest {
 
   @BeforeEach
   void start() throws IOException {
-    ServerKind kind = EtcdPrograms.find("etcd").isPresent() ? ServerKind.ETCD : ServerKind.KVORUM;
+    ServerKind kind = EtcdBinaries.find("etcd").isPresent() ? ServerKind.ETCD : ServerKind.KVORUM;
     source =
         ServerProcess.start(kind.command(), Files.createDirectory(directory.resolve("source")));
     copy = ServerProcess.kvorum(Files.createDirectory(directory.resolve("copy")));
@@ -229,7 +229,8 @@ class MirrorTest {
   @Test
   void sourceWithTlsAndUsers_mirroredByAUserWhoOnlyReadsThePrefix_isCopied() throws Exception {
     CertificateFiles files =
-        new Authority("source").issueTo(directory.resolve("certificates"), "n1", "127.0.0.1");
+        new TestCertificateAuthority("source")
+            .issueTo(directory.resolve("certificates"), "n1", "127.0.0.1");
     String plain = "http://127.0.0.1:" + Ports.free();
     Path own = Files.createDirectory(directory.resolve("secured"));
     try (ServerProcess secured =
@@ -253,7 +254,7 @@ class MirrorTest {
           MirrorProcess.start(
                   directory,
                   "--from=https://" + secured.endpoint(),
-                  "--from-cacert=" + files.authorities(),
+                  "--from-cacert=" + files.trustedCas(),
                   "--from-cert=" + files.certificate(),
                   "--from-key=" + files.key(),
                   "--from-user=bob:builder",

@@ -7,10 +7,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.grpc.Grpc;
 import io.grpc.ManagedChannel;
 import io.grpc.stub.StreamObserver;
-import io.kvorum.e2e.Authority;
 import io.kvorum.e2e.CertificateFiles;
 import io.kvorum.e2e.CertificateFiles.Replacement;
 import io.kvorum.e2e.OperatorWords;
+import io.kvorum.e2e.TestCertificateAuthority;
 import io.kvorum.proto.etcd.WatchCreateRequest;
 import io.kvorum.proto.etcd.WatchGrpc;
 import io.kvorum.proto.etcd.WatchRequest;
@@ -43,7 +43,7 @@ class CertificateRenewalTest {
   private CertificateFiles ofClients;
   private Cluster cluster;
   private PassingClients clients;
-  private Authority authority = new Authority("authority 0");
+  private TestCertificateAuthority authority = new TestCertificateAuthority("authority 0");
 
   @BeforeEach
   void start() throws IOException {
@@ -52,7 +52,7 @@ class CertificateRenewalTest {
       CertificateFiles files =
           new CertificateFiles(
               member.directory().resolve("certificates"),
-              ofMembers.isEmpty() ? Replacement.ONE_BY_ONE : Replacement.AT_ONCE,
+              ofMembers.isEmpty() ? Replacement.PER_FILE : Replacement.ATOMIC,
               authority.issue("member", "127.0.0.1"),
               authority);
       ofMembers.add(files);
@@ -81,10 +81,10 @@ class CertificateRenewalTest {
   void clusterUnderLoad_caRotated_disconnectsOnlyRevokedClients() throws Exception {
     Duration slowest = Duration.ZERO;
     for (int round = 1; round <= ROUNDS; round++) {
-      Authority old = authority;
-      Authority next = new Authority("authority " + round);
+      TestCertificateAuthority old = authority;
+      TestCertificateAuthority next = new TestCertificateAuthority("authority " + round);
       change(own -> own.trust(old, next));
-      change(own -> own.present(next.issue("new", "127.0.0.1")));
+      change(own -> own.setCertificate(next.issue("new", "127.0.0.1")));
       change(own -> own.trust(next));
       authority = next;
       if (round == 1) {
@@ -139,7 +139,7 @@ class CertificateRenewalTest {
   private void breakOneFile() throws Exception {
     ClusterMember member = cluster.member(0);
 
-    ofMembers.getFirst().revoke("no list".getBytes(US_ASCII));
+    ofMembers.getFirst().setCrl("no list".getBytes(US_ASCII));
 
     await("both sides report the broken file").until(() -> member.countLogLines(UNUSABLE) == 2);
     assertThat(member.process().get("/metrics"))
@@ -153,8 +153,7 @@ class CertificateRenewalTest {
   /// all of them had closed the connection.
   private Duration revokeOneClient(Path folder) throws Exception {
     X509Bundle revoked = authority.issue("revoked");
-    CertificateFiles files =
-        new CertificateFiles(folder, Replacement.ONE_BY_ONE, revoked, authority);
+    CertificateFiles files = new CertificateFiles(folder, Replacement.PER_FILE, revoked, authority);
     List<Watch> watches = new ArrayList<>();
     for (ClusterMember member : cluster.members()) {
       ManagedChannel channel =
@@ -166,7 +165,7 @@ class CertificateRenewalTest {
     }
     long begunNanos = System.nanoTime();
 
-    changeMembers(own -> own.revoke(authority.revoke(revoked)));
+    changeMembers(own -> own.setCrl(authority.revoke(revoked)));
 
     long endNanos = begunNanos;
     for (Watch watch : watches) {

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.kvorum.client.Client;
 import io.kvorum.client.ClientException;
-import io.kvorum.e2e.EtcdPrograms;
+import io.kvorum.e2e.EtcdBinaries;
 import io.kvorum.e2e.ServerKind;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -27,7 +27,7 @@ class ClusterTest {
 
   @BeforeEach
   void start() throws Exception {
-    assumeTrue(EtcdPrograms.find("etcd").isPresent(), EtcdPrograms.REMEDY);
+    assumeTrue(EtcdBinaries.find("etcd").isPresent(), EtcdBinaries.SKIP_REASON);
     cluster = Cluster.builder(directory).server(ServerKind.ETCD).proxied().start();
   }
 
@@ -68,7 +68,7 @@ class ClusterTest {
 
   private void cutBothWays(Route route) {
     cluster.network().cut(route);
-    cluster.network().cut(route.back());
+    cluster.network().cut(route.reverse());
   }
 
   @Test

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.kvorum.client.Client;
-import io.kvorum.e2e.EtcdPrograms;
+import io.kvorum.e2e.EtcdBinaries;
 import io.kvorum.e2e.ServerKind;
 import io.kvorum.e2e.ServerProcess;
 import io.kvorum.e2e.cluster.NameServer.Target;
@@ -125,7 +125,7 @@ class DiscoveryTest {
   void discoveryService_bringsTheFirstMembersTogether_andRefusesTheRest(ServerKind kind)
       throws Exception {
     assumeTrue(
-        kind != ServerKind.ETCD || EtcdPrograms.find("etcd").isPresent(), EtcdPrograms.REMEDY);
+        kind != ServerKind.ETCD || EtcdBinaries.find("etcd").isPresent(), EtcdBinaries.SKIP_REASON);
     Path home = Files.createDirectory(directory.resolve("service"));
     try (ServerProcess service = ServerProcess.start(kind.command(), home)) {
       putSize(service, "unused", "3");

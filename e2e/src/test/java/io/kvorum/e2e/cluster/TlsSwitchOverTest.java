@@ -3,9 +3,9 @@ package io.kvorum.e2e.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.client.Client;
-import io.kvorum.e2e.Authority;
 import io.kvorum.e2e.CertificateFiles;
 import io.kvorum.e2e.Ports;
+import io.kvorum.e2e.TestCertificateAuthority;
 import io.kvorum.proto.etcd.MemberUpdateRequest;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -46,7 +46,7 @@ class TlsSwitchOverTest {
 
   @Test
   void clusterWithoutTls_switchedOverMemberByMemberUnderLoad_failsNoRequest() throws Exception {
-    Authority authority = new Authority("authority");
+    TestCertificateAuthority authority = new TestCertificateAuthority("authority");
     CertificateFiles user = authority.issueTo(directory.resolve("user"), "user");
     try (Cluster cluster = Cluster.start(directory)) {
       List<Switched> members = new ArrayList<>();
@@ -93,7 +93,7 @@ class TlsSwitchOverTest {
       clients.add(
           Client.builder(urls.toArray(String[]::new))
               .callTimeout(SteadyLoad.PATIENCE)
-              .trustedAuthorities(user.authorities())
+              .trustedAuthorities(user.trustedCas())
               .certificate(user.certificate(), user.key())
               .build());
     }

@@ -64,10 +64,10 @@ class CrashTest {
       loadThenKill(server, "k" + kill);
       boolean losesPower = kill % 2 == 0;
       if (losesPower) {
-        PowerFailure.Loss loss = power.strike(random.split());
+        PowerFailure.Loss loss = power.simulate(random.split());
         powerFailures++;
         lostSectors += loss.sectors();
-        lostGrowthBytes += loss.growthBytes();
+        lostGrowthBytes += loss.truncatedBytes();
       }
       server = restarted(data, power, audit(data, power, kill));
     }

@@ -35,7 +35,7 @@ class PowerFailureTest {
       ProcessBuilder builder = new ProcessBuilder(program).directory(root.toFile());
       builder.environment().putAll(power.environment());
       assertThat(builder.start().waitFor()).isZero();
-      power.strike(new SplittableRandom(i));
+      power.simulate(new SplittableRandom(i));
       sizes[i] = Files.size(file);
     }
     return sizes;

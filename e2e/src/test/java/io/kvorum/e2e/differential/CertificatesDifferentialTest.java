@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import io.kvorum.client.tls.CertificateVerifier;
 import io.kvorum.client.tls.HostnameTrustManager;
 import io.kvorum.client.tls.Pem;
-import io.kvorum.e2e.EtcdPrograms;
+import io.kvorum.e2e.EtcdBinaries;
 import io.kvorum.e2e.Ports;
 import io.kvorum.e2e.ServerKind;
 import io.kvorum.e2e.ServerProcess;
@@ -50,7 +50,7 @@ class CertificatesDifferentialTest {
 
   @BeforeEach
   void createCertificates() throws Exception {
-    assumeTrue(EtcdPrograms.find("etcd").isPresent(), EtcdPrograms.REMEDY);
+    assumeTrue(EtcdBinaries.find("etcd").isPresent(), EtcdBinaries.SKIP_REASON);
     matrix = new CertificateMatrix();
     roots = Files.writeString(directory.resolve("ca.crt"), matrix.rootsPem());
   }
@@ -91,7 +91,7 @@ class CertificatesDifferentialTest {
     try (ServerSocket listener = listen(server)) {
       Process etcdctl =
           new ProcessBuilder(
-                  EtcdPrograms.find("etcdctl").orElseThrow().toString(),
+                  EtcdBinaries.find("etcdctl").orElseThrow().toString(),
                   "--endpoints=https://" + HOST + ":" + listener.getLocalPort(),
                   "--cacert=" + roots,
                   "--dial-timeout=1m",

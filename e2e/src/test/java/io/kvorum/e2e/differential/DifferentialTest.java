@@ -3,7 +3,7 @@ package io.kvorum.e2e.differential;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.kvorum.e2e.EtcdPrograms;
+import io.kvorum.e2e.EtcdBinaries;
 import io.kvorum.e2e.Processes;
 import io.kvorum.e2e.Seeds;
 import io.kvorum.e2e.differential.LeaseScript.Ids;
@@ -54,7 +54,7 @@ class DifferentialTest {
 
   @BeforeEach
   void needsEtcd() {
-    assumeTrue(EtcdPrograms.find("etcd").isPresent(), EtcdPrograms.REMEDY);
+    assumeTrue(EtcdBinaries.find("etcd").isPresent(), EtcdBinaries.SKIP_REASON);
   }
 
   /// These seeds never change, so their scripts are compared again after every change of the code.
@@ -77,7 +77,7 @@ class DifferentialTest {
   @Test
   void newSeed_wholeScript_answersAsEtcd() throws Exception {
     try (ServerPair servers = ServerPair.start()) {
-      DifferentialRun run = new DifferentialRun(Seeds.chosen(), Ids.BY_CLIENT, servers);
+      DifferentialRun run = new DifferentialRun(Seeds.forThisRun(), Ids.BY_CLIENT, servers);
 
       int requests = Integer.getInteger("kvorum.requests", 2_500);
       Tally _ = run.run(requests);
@@ -108,7 +108,7 @@ class DifferentialTest {
   @Test
   void twoEtcds_sameScript_doNotDiffer() throws Exception {
     try (ServerPair servers = ServerPair.start(Program.ETCD, Program.ETCD)) {
-      DifferentialRun run = new DifferentialRun(Seeds.chosen(), Ids.BY_CLIENT, servers);
+      DifferentialRun run = new DifferentialRun(Seeds.forThisRun(), Ids.BY_CLIENT, servers);
 
       Tally _ = run.run(1_000);
 

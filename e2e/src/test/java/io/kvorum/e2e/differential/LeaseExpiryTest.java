@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.google.protobuf.ByteString;
-import io.kvorum.e2e.EtcdPrograms;
+import io.kvorum.e2e.EtcdBinaries;
 import io.kvorum.proto.etcd.LeaseGrantRequest;
 import io.kvorum.proto.etcd.LeaseKeepAliveRequest;
 import io.kvorum.proto.etcd.LeaseLeasesRequest;
@@ -26,7 +26,7 @@ class LeaseExpiryTest {
 
   @BeforeEach
   void needsEtcd() {
-    assumeTrue(EtcdPrograms.find("etcd").isPresent(), EtcdPrograms.REMEDY);
+    assumeTrue(EtcdBinaries.find("etcd").isPresent(), EtcdBinaries.SKIP_REASON);
   }
 
   @ParameterizedTest

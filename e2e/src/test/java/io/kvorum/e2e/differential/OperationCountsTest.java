@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.google.protobuf.ByteString;
-import io.kvorum.e2e.EtcdPrograms;
+import io.kvorum.e2e.EtcdBinaries;
 import io.kvorum.e2e.ServerProcess;
 import io.kvorum.proto.etcd.DeleteRangeRequest;
 import io.kvorum.proto.etcd.PutRequest;
@@ -27,7 +27,7 @@ class OperationCountsTest {
   /// deleted, because etcd then also counts the reads that it makes for watchers.
   @Test
   void readsAndWrites_alone_andInTransactions_areCountedAsInEtcd() throws Exception {
-    assumeTrue(EtcdPrograms.find("etcd").isPresent(), EtcdPrograms.REMEDY);
+    assumeTrue(EtcdBinaries.find("etcd").isPresent(), EtcdBinaries.SKIP_REASON);
     try (ServerPair pair = ServerPair.start()) {
       LockStep servers = new LockStep(pair, "operations that are counted");
       Map<String, Integer> kvorumBefore = counts(pair.subjectProcess());

@@ -7,7 +7,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
-import io.kvorum.e2e.EtcdPrograms;
+import io.kvorum.e2e.EtcdBinaries;
 import io.kvorum.proto.etcd.ClusterGrpc;
 import io.kvorum.proto.etcd.ClusterGrpc.ClusterBlockingStub;
 import io.kvorum.proto.etcd.CompactionRequest;
@@ -50,7 +50,7 @@ class RefusalOrderTest {
 
   @BeforeEach
   void needsEtcd() {
-    assumeTrue(EtcdPrograms.find("etcd").isPresent(), EtcdPrograms.REMEDY);
+    assumeTrue(EtcdBinaries.find("etcd").isPresent(), EtcdBinaries.SKIP_REASON);
   }
 
   @Test

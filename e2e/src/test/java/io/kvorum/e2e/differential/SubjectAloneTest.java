@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
-import io.kvorum.e2e.EtcdPrograms;
+import io.kvorum.e2e.EtcdBinaries;
 import io.kvorum.e2e.ServerProcess;
 import io.kvorum.proto.etcd.AlarmRequest;
 import io.kvorum.proto.etcd.AlarmType;
@@ -55,7 +55,8 @@ class SubjectAloneTest {
   @BeforeEach
   void start() throws Exception {
     assumeTrue(
-        program == Program.KVORUM || EtcdPrograms.find("etcd").isPresent(), EtcdPrograms.REMEDY);
+        program == Program.KVORUM || EtcdBinaries.find("etcd").isPresent(),
+        EtcdBinaries.SKIP_REASON);
     process = program.start(directory);
     server = new Peer(program, process.endpoint());
     kv = KVGrpc.newBlockingStub(server.channel());

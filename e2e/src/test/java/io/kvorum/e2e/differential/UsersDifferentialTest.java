@@ -12,7 +12,7 @@ import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.MetadataUtils;
-import io.kvorum.e2e.EtcdPrograms;
+import io.kvorum.e2e.EtcdBinaries;
 import io.kvorum.e2e.differential.UsersScript.Step;
 import io.kvorum.proto.etcd.AuthenticateResponse;
 import io.kvorum.proto.etcd.HashKVResponse;
@@ -56,7 +56,7 @@ class UsersDifferentialTest {
 
   @BeforeEach
   void needsEtcd() {
-    assumeTrue(EtcdPrograms.find("etcd").isPresent(), EtcdPrograms.REMEDY);
+    assumeTrue(EtcdBinaries.find("etcd").isPresent(), EtcdBinaries.SKIP_REASON);
   }
 
   @Test

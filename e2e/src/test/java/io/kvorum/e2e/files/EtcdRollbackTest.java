@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.kvorum.client.Client;
-import io.kvorum.e2e.EtcdPrograms;
+import io.kvorum.e2e.EtcdBinaries;
 import io.kvorum.e2e.Processes;
 import io.kvorum.e2e.ServerKind;
 import io.kvorum.e2e.ServerProcess;
@@ -26,12 +26,12 @@ class EtcdRollbackTest {
 
   @BeforeEach
   void requireEtcd() {
-    assumeTrue(EtcdPrograms.find("etcd").isPresent(), EtcdPrograms.REMEDY);
+    assumeTrue(EtcdBinaries.find("etcd").isPresent(), EtcdBinaries.SKIP_REASON);
   }
 
   /// Tries the current etcd, and the one on the PATH if there is one.
   private void assertEtcdRefuses(Path home, String... flags) throws IOException {
-    for (Optional<Path> etcd : List.of(EtcdPrograms.find("etcd"), Processes.find("etcd"))) {
+    for (Optional<Path> etcd : List.of(EtcdBinaries.find("etcd"), Processes.find("etcd"))) {
       if (etcd.isPresent()) {
         assertThatThrownBy(
                 () -> ServerProcess.start(List.of(etcd.get().toString()), home, flags).close())
@@ -74,7 +74,7 @@ class EtcdRollbackTest {
     String backup = directory.resolve("backup.db").toString();
     try (ServerProcess member = ServerProcess.kvorum(directory)) {
       put(member);
-      String etcdctl = EtcdPrograms.find("etcdctl").orElseThrow().toString();
+      String etcdctl = EtcdBinaries.find("etcdctl").orElseThrow().toString();
       Processes.run(
           List.of(etcdctl, "--endpoints=" + member.endpoint(), "snapshot", "save", backup));
       member.kill();

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.e2e.history.Request.CompareAndPut;
 import io.kvorum.e2e.history.Request.Delete;
-import io.kvorum.e2e.history.Request.PastRange;
+import io.kvorum.e2e.history.Request.HistoricalRange;
 import io.kvorum.e2e.history.Request.Put;
 import io.kvorum.e2e.history.Request.PutAll;
 import io.kvorum.e2e.history.Request.Range;
@@ -17,11 +17,11 @@ import org.junit.jupiter.api.Test;
 
 /// Checks that [HistoryCheck] accepts correct histories and notices every kind of error.
 class HistoryCheckTest {
-  private static final Outcome REFUSED = new Outcome.Refused();
+  private static final Outcome REFUSED = new Outcome.Rejected();
   private static final Outcome UNKNOWN = new Outcome.Unknown();
 
   private final List<Operation> history = new ArrayList<>();
-  private final Committed committed = new Committed();
+  private final CommittedHistory committed = new CommittedHistory();
 
   @Test
   void randomHistoriesOfACorrectStore_haveNoViolations() {
@@ -156,7 +156,7 @@ class HistoryCheckTest {
   void changeThatNobodyAskedFor_isNoticed() {
     committed.add(2, List.of(Change.put("a", "from nowhere")));
 
-    assertFound("nobody asked for");
+    assertFound("no operation explains");
   }
 
   @Test
@@ -229,7 +229,7 @@ class HistoryCheckTest {
     committed.add(2, List.of(Change.put("a", "1"))).add(3, List.of(Change.put("b", "2")));
 
     assertFound("is not what revision 2 did");
-    assertFound("nobody asked for revision 3");
+    assertFound("no operation explains revision 3");
   }
 
   @Test
@@ -245,18 +245,18 @@ class HistoryCheckTest {
     assertThat(HistoryCheck.violations(history, committed, List.of(one, other)))
         .singleElement()
         .asString()
-        .contains("nobody asked for revision 5");
+        .contains("no operation explains revision 5");
   }
 
   @Test
   void readOfThePast_showsTheStateThen_orIsNoticed() {
     write(0, 1, new Put("a", "1"), 2);
     write(2, 3, new Put("a", "2"), 3);
-    Request past = new PastRange("a", "b", 2);
-    List<Pair> then = List.of(pair("a", "1", 2, 2, 1));
+    Request past = new HistoricalRange("a", "b", 2);
+    List<ObservedKeyValue> then = List.of(pair("a", "1", 2, 2, 1));
     history.add(new Operation("r", 4, 5, past, new Outcome.Done(3, false, then)));
     assertThat(HistoryCheck.violations(history, committed)).isEmpty();
-    List<Pair> now = List.of(pair("a", "2", 2, 3, 2));
+    List<ObservedKeyValue> now = List.of(pair("a", "2", 2, 3, 2));
     history.add(new Operation("r", 6, 7, past, new Outcome.Done(3, false, now)));
     assertThat(HistoryCheck.violations(history, committed))
         .singleElement()
@@ -269,13 +269,14 @@ class HistoryCheckTest {
     committed.add(revision, request.changes());
   }
 
-  private void read(long invoked, long returned, long revision, Pair... pairs) {
+  private void read(long invoked, long returned, long revision, ObservedKeyValue... pairs) {
     Outcome shown = new Outcome.Done(revision, false, List.of(pairs));
     history.add(new Operation("r", invoked, returned, new Range("a", "b", false), shown));
   }
 
-  private static Pair pair(String key, String value, long created, long modified, long version) {
-    return new Pair(key, value, created, modified, version);
+  private static ObservedKeyValue pair(
+      String key, String value, long created, long modified, long version) {
+    return new ObservedKeyValue(key, value, created, modified, version);
   }
 
   private void assertFound(String text) {
@@ -287,9 +288,9 @@ class HistoryCheckTest {
   /// store does. Many requests are in progress at the same time.
   private static final class CorrectStore {
     final List<Operation> history = new ArrayList<>();
-    final Committed committed = new Committed();
+    final CommittedHistory committed = new CommittedHistory();
     private final SplittableRandom random;
-    private final NavigableMap<String, Pair> keys = new TreeMap<>();
+    private final NavigableMap<String, ObservedKeyValue> keys = new TreeMap<>();
     private long revision = 1;
 
     CorrectStore(SplittableRandom random) {
@@ -319,7 +320,7 @@ class HistoryCheckTest {
             new PutAll(List.of(Change.put("k1", "v" + number), Change.put("k3", "w" + number)));
         case 1 -> new Delete(key);
         case 3 -> {
-          Pair pair = keys.get(key);
+          ObservedKeyValue pair = keys.get(key);
           long known = pair == null ? 0 : pair.modRevision();
           yield new CompareAndPut(key, known + random.nextInt(2), "v" + number);
         }
@@ -334,7 +335,7 @@ class HistoryCheckTest {
             case Put put -> putAll(put.changes());
             case PutAll(var changes) -> putAll(changes);
             case CompareAndPut put -> {
-              Pair pair = keys.get(put.key());
+              ObservedKeyValue pair = keys.get(put.key());
               yield put.expectedModRevision() == (pair == null ? 0 : pair.modRevision())
                   ? putAll(put.changes())
                   : Outcome.Done.unchanged(revision);
@@ -346,7 +347,7 @@ class HistoryCheckTest {
               committed.add(++revision, List.of(Change.delete(key)));
               yield Outcome.Done.write(revision);
             }
-            case PastRange _ -> throw new AssertionError("not drawn");
+            case HistoricalRange _ -> throw new AssertionError("not drawn");
             case Range(var from, var to, _) ->
                 new Outcome.Done(revision, false, List.copyOf(keys.subMap(from, to).values()));
           };
@@ -357,10 +358,12 @@ class HistoryCheckTest {
       committed.add(++revision, changes);
       for (Change change : changes) {
         String key = change.key();
-        Pair before = keys.get(key);
+        ObservedKeyValue before = keys.get(key);
         long created = before == null ? revision : before.createRevision();
         long version = before == null ? 1 : before.version() + 1;
-        keys.put(key, new Pair(key, change.value().orElseThrow(), created, revision, version));
+        keys.put(
+            key,
+            new ObservedKeyValue(key, change.value().orElseThrow(), created, revision, version));
       }
       return Outcome.Done.write(revision);
     }

@@ -9,8 +9,8 @@ class LeaseCheckTest {
   private static final long TTL = 1_000;
   private static final long GRACE = 300;
 
-  private final Committed committed =
-      new Committed().add(1, List.of(Change.put("a", "1"), Change.put("b", "2")));
+  private final CommittedHistory committed =
+      new CommittedHistory().add(1, List.of(Change.put("a", "1"), Change.put("b", "2")));
   private final LeaseRecord lease = new LeaseRecord(7, TTL, List.of("a", "b"));
 
   @Test
@@ -46,7 +46,7 @@ class LeaseCheckTest {
   void renewedAfterItsEnd_isNoticed() {
     lease.renewed(0, 10).goneAt(1_200).renewed(1_201, 1_210);
 
-    assertThat(violations()).anySatisfy(it -> assertThat(it).contains("after its end"));
+    assertThat(violations()).anySatisfy(it -> assertThat(it).contains("after it was gone"));
   }
 
   @Test
@@ -70,7 +70,7 @@ class LeaseCheckTest {
     LeaseRecord third = new LeaseRecord(7, 1_000, List.of("a", "b", "c")).renewed(0, 10);
     committed.add(2, List.of(Change.delete("a"), Change.delete("b")));
 
-    assertThat(LeaseCheck.partialEnds(third, committed)).isEmpty();
+    assertThat(LeaseCheck.atomicityViolations(third, committed)).isEmpty();
   }
 
   private List<String> violations() {

@@ -13,8 +13,8 @@ class WatchCheckTest {
   private static final Change GONE = Change.delete("a");
 
   /// Revisions 2 to 5. Revision 4 changes two keys.
-  private final Committed committed =
-      new Committed()
+  private final CommittedHistory committed =
+      new CommittedHistory()
           .add(2, List.of(A1))
           .add(3, List.of(Change.put("z", "other")))
           .add(4, List.of(A2, B))
@@ -48,7 +48,7 @@ class WatchCheckTest {
   void endMissing_isNoticed() {
     watch.events(List.of(event(2, A1), event(4, A2), event(4, B)));
 
-    assertFound("came in its place");
+    assertFound("instead");
   }
 
   @Test
@@ -62,7 +62,7 @@ class WatchCheckTest {
   void eventsOutOfOrder_isNoticed() {
     watch.events(List.of(event(4, A2), event(4, B), event(2, A1)));
 
-    assertFound("came after revision 4");
+    assertFound("arrived after revision 4");
   }
 
   @Test
@@ -84,7 +84,7 @@ class WatchCheckTest {
   void eventOfAnotherKey_isNoticed() {
     watch.events(List.of(event(2, A1), event(3, Change.put("z", "other"))));
 
-    assertFound("came in its place");
+    assertFound("instead");
   }
 
   @Test

@@ -10,7 +10,7 @@ import static io.kvorum.proto.etcd.KVGrpc.getTxnMethod;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import com.google.protobuf.ByteString;
-import io.kvorum.e2e.HandshakeCrowd;
+import io.kvorum.e2e.StalledHandshakes;
 import io.kvorum.e2e.badinput.RawHttp2;
 import io.kvorum.e2e.badinput.RawHttp2.FrameType;
 import io.kvorum.e2e.badinput.RawHttp2.Header;
@@ -118,7 +118,8 @@ enum Attack {
             1_000, port, http2Preface(), frame(FrameType.HEADERS, 0, 1, block), more, more, more);
         attacker.send(500, port, bytes("GET /health HTTP/1.1\r\nX: " + "x".repeat(30_000)));
       }
-      case TLS_HANDSHAKES -> attacker.send(1_000, target.tlsPort(), HandshakeCrowd.clientHello());
+      case TLS_HANDSHAKES ->
+          attacker.send(1_000, target.tlsPort(), StalledHandshakes.clientHello());
       case LEASE_KEYS -> attacker.flood(4, 500, leaseKeys());
       case LARGE_RANGES -> attacker.flood(4, 16, Flood.of(getRangeMethod(), Dataset.allKeys()));
       case SORTED_RANGES -> attacker.flood(3, 100, sortedRange());

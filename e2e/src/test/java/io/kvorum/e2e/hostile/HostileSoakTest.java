@@ -45,7 +45,7 @@ class HostileSoakTest {
   @TempDir(cleanup = CleanupMode.ON_SUCCESS)
   private Path directory;
 
-  private final long seed = Seeds.chosen();
+  private final long seed = Seeds.forThisRun();
   private final Random random = new Random(seed);
   private final List<Attack> attacks = selected("kvorum.hostile.attacks", Attack.values());
   private final List<User> users =

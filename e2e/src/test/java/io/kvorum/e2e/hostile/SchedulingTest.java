@@ -2,7 +2,7 @@ package io.kvorum.e2e.hostile;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.e2e.HandshakeCrowd;
+import io.kvorum.e2e.StalledHandshakes;
 import io.kvorum.e2e.hostile.Testbed.Member;
 import io.kvorum.e2e.hostile.Testbed.Options;
 import io.kvorum.e2e.hostile.Testbed.User;
@@ -64,7 +64,7 @@ class SchedulingTest {
         Session root = testbed.connect(testbed.leader(), User.ROOT)) {
       Member member = testbed.leader();
 
-      HandshakeCrowd.begin(member.tlsPort(), 1).close();
+      StalledHandshakes.open(member.tlsPort(), 1).close();
       root.maintenance().snapshot(SnapshotRequest.getDefaultInstance()).forEachRemaining(_ -> {});
 
       String inherited = priority(Files.readString(Path.of("/proc/thread-self/stat")));

@@ -3,9 +3,9 @@ package io.kvorum.e2e.hostile;
 import static com.google.protobuf.ByteString.copyFromUtf8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.e2e.Authority;
 import io.kvorum.e2e.CertificateFiles;
 import io.kvorum.e2e.ServerProcess;
+import io.kvorum.e2e.TestCertificateAuthority;
 import io.kvorum.e2e.cluster.Cluster;
 import io.kvorum.e2e.cluster.ClusterMember;
 import io.kvorum.proto.auth.Permission;
@@ -94,7 +94,7 @@ final class Testbed implements AutoCloseable {
 
   static Testbed start(Path directory, Options options, Dataset... datasets) throws IOException {
     CertificateFiles tls =
-        new Authority("ca").issueTo(directory.resolve("tls"), "server", "127.0.0.1");
+        new TestCertificateAuthority("ca").issueTo(directory.resolve("tls"), "server", "127.0.0.1");
 
     long memoryBytes = (long) options.memoryMib() << 20;
     Cluster cluster =

@@ -36,7 +36,7 @@ record Access(List<String> endpoints, Optional<CertificateFiles> certificates) {
         Client.builder(members.toArray(String[]::new)).callTimeout(callTimeout);
     if (certificates.isPresent()) {
       CertificateFiles own = certificates.get();
-      builder.trustedAuthorities(own.authorities()).certificate(own.certificate(), own.key());
+      builder.trustedAuthorities(own.trustedCas()).certificate(own.certificate(), own.key());
     }
     return builder.build();
   }

@@ -8,7 +8,7 @@ import io.kvorum.client.WatchListener;
 import io.kvorum.client.WatchSpec;
 import io.kvorum.client.Watcher;
 import io.kvorum.e2e.history.Change;
-import io.kvorum.e2e.history.Committed;
+import io.kvorum.e2e.history.CommittedHistory;
 import io.kvorum.e2e.history.WatchRecord;
 import io.kvorum.proto.mvcc.Event;
 import io.kvorum.proto.mvcc.Event.EventType;
@@ -114,8 +114,8 @@ final class Archive implements WatchListener, AutoCloseable {
     return Optional.ofNullable(end);
   }
 
-  synchronized Committed committed() {
-    Committed committed = new Committed();
+  synchronized CommittedHistory committed() {
+    CommittedHistory committed = new CommittedHistory();
     revisions.forEach(committed::add);
     return committed;
   }

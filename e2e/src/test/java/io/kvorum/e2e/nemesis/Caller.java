@@ -10,8 +10,8 @@ import io.kvorum.client.Op;
 import io.kvorum.client.Put;
 import io.kvorum.client.Txn;
 import io.kvorum.e2e.history.Change;
+import io.kvorum.e2e.history.ObservedKeyValue;
 import io.kvorum.e2e.history.Outcome.Done;
-import io.kvorum.e2e.history.Pair;
 import io.kvorum.e2e.history.Request;
 import io.kvorum.proto.etcd.Compare.CompareResult;
 import io.kvorum.proto.etcd.RangeResponse;
@@ -176,7 +176,7 @@ final class Caller {
     var _ =
         recorder.call(
             name,
-            new Request.PastRange(key, key + "\0", revision),
+            new Request.HistoricalRange(key, key + "\0", revision),
             () -> client.kv().get(get),
             Caller::shown);
   }
@@ -207,8 +207,8 @@ final class Caller {
     return ByteString.copyFromUtf8(text);
   }
 
-  private static Pair pair(KeyValue pair) {
-    return new Pair(
+  private static ObservedKeyValue pair(KeyValue pair) {
+    return new ObservedKeyValue(
         Archive.text(pair.getKey()),
         Archive.text(pair.getValue()),
         pair.getCreateRevision(),

@@ -1,7 +1,7 @@
 package io.kvorum.e2e.nemesis;
 
 import io.kvorum.e2e.PowerFailure;
-import io.kvorum.e2e.SmallDisk;
+import io.kvorum.e2e.Tmpfs;
 import io.kvorum.e2e.cluster.ClockJumps;
 import io.kvorum.e2e.cluster.Cluster;
 import io.kvorum.e2e.cluster.ClusterMember;
@@ -101,10 +101,10 @@ final class Faults {
   private Fault losePower(int count) throws IOException {
     Fault killed = kill(FaultKind.POWER_LOSS, some(count));
     for (ClusterMember victim : killed.victims()) {
-      PowerFailure.Loss loss = victim.processFaults().orElseThrow().power().strike(random);
+      PowerFailure.Loss loss = victim.processFaults().orElseThrow().power().simulate(random);
       lost =
           new PowerFailure.Loss(
-              lost.sectors() + loss.sectors(), lost.growthBytes() + loss.growthBytes());
+              lost.sectors() + loss.sectors(), lost.truncatedBytes() + loss.truncatedBytes());
     }
     return killed;
   }
@@ -166,13 +166,13 @@ final class Faults {
 
   /// The member may end because of this. When the fault ends, it is restarted.
   private static Fault fillDisk(ClusterMember victim) throws IOException {
-    SmallDisk disk = victim.disk().orElseThrow();
+    Tmpfs disk = victim.disk().orElseThrow();
     disk.fill();
     return new Fault(
         FaultKind.FULL_DISK,
         List.of(victim),
         () -> {
-          disk.makeRoom();
+          disk.freeSpace();
           restart(victim);
         });
   }

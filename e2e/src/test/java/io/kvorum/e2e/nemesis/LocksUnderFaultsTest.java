@@ -39,7 +39,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// choices of a run, and `-Dkvorum.ledger=FILE` appends the result to a file.
 class LocksUnderFaultsTest {
   private static final int SECONDS = Integer.getInteger("kvorum.locks.seconds", 10);
-  private static final long SEED = Seeds.chosen();
+  private static final long SEED = Seeds.forThisRun();
   private static final int CONTENDERS = 50;
 
   /// Every fifth contender uses the service of the server.

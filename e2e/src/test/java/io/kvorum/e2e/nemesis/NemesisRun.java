@@ -1,15 +1,15 @@
 package io.kvorum.e2e.nemesis;
 
-import io.kvorum.e2e.Authority;
 import io.kvorum.e2e.CertificateFiles;
 import io.kvorum.e2e.Directories;
 import io.kvorum.e2e.Processes;
 import io.kvorum.e2e.ServerKind;
-import io.kvorum.e2e.SmallDisk;
+import io.kvorum.e2e.TestCertificateAuthority;
+import io.kvorum.e2e.Tmpfs;
 import io.kvorum.e2e.cluster.Cluster;
 import io.kvorum.e2e.cluster.ClusterBuilder;
 import io.kvorum.e2e.cluster.ClusterMember;
-import io.kvorum.e2e.history.Committed;
+import io.kvorum.e2e.history.CommittedHistory;
 import io.kvorum.e2e.history.HistoryCheck;
 import io.kvorum.e2e.history.LeaseCheck;
 import io.kvorum.e2e.history.LeaseRecord;
@@ -68,8 +68,7 @@ final class NemesisRun {
   static Report run(Settings settings, Path parent, Deque<FaultKind> deck)
       throws IOException, InterruptedException {
     Path directory = Files.createTempDirectory(parent, "nemesis-");
-    Report report =
-        new NemesisRun(settings, directory, deck, SmallDisk.isAvailable(directory)).run();
+    Report report = new NemesisRun(settings, directory, deck, Tmpfs.isAvailable(directory)).run();
     if (report.violations().isEmpty()) {
       Directories.delete(directory);
     }
@@ -115,8 +114,10 @@ final class NemesisRun {
   }
 
   private Report run() throws IOException, InterruptedException {
-    Optional<Authority> authority =
-        settings.isEncrypted() ? Optional.of(new Authority("nemesis")) : Optional.empty();
+    Optional<TestCertificateAuthority> authority =
+        settings.isEncrypted()
+            ? Optional.of(new TestCertificateAuthority("nemesis"))
+            : Optional.empty();
     ClusterBuilder builder =
         Cluster.builder(directory)
             .server(settings.kind())
@@ -182,7 +183,7 @@ final class NemesisRun {
 
   private List<String> judge(Load load, long lastRevision) {
     Archive archive = load.archive();
-    Committed committed = archive.committed();
+    CommittedHistory committed = archive.committed();
     List<LeaseRecord> leases = load.leases();
     List<String> violations = new ArrayList<>();
     violations.addAll(HistoryCheck.violations(load.recorder().operations(), committed, leases));
@@ -195,7 +196,7 @@ final class NemesisRun {
             // In etcd, a leader that was paused or cut off may continue to renew and revoke leases
             // for a while after another one was elected:
             // https://github.com/etcd-io/etcd/issues/15247.
-            case ETCD -> LeaseCheck.partialEnds(lease, committed);
+            case ETCD -> LeaseCheck.atomicityViolations(lease, committed);
           });
     }
     return violations;

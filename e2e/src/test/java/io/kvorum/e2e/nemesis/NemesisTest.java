@@ -3,7 +3,7 @@ package io.kvorum.e2e.nemesis;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.kvorum.e2e.EtcdPrograms;
+import io.kvorum.e2e.EtcdBinaries;
 import io.kvorum.e2e.Seeds;
 import io.kvorum.e2e.ServerKind;
 import java.nio.file.Path;
@@ -37,7 +37,7 @@ class NemesisTest {
   /// The checks must not report violations for a correct server.
   @Test
   void etcdUnderFaults_isFoundToKeepItsPromises() throws Exception {
-    assumeTrue(EtcdPrograms.find("etcd").isPresent(), EtcdPrograms.REMEDY);
+    assumeTrue(EtcdBinaries.find("etcd").isPresent(), EtcdBinaries.SKIP_REASON);
 
     assertKept(run(ServerKind.ETCD, 1, Math.min(SECONDS, 20)));
   }
@@ -47,7 +47,7 @@ class NemesisTest {
     List<Report> reports = new ArrayList<>();
     Deque<FaultKind> deck = new ArrayDeque<>();
     for (int i = 0; i < runs; i++) {
-      long seed = Seeds.chosen() + i;
+      long seed = Seeds.forThisRun() + i;
       int members = i % 2 == 0 ? 3 : 5;
       Duration duration = Duration.ofSeconds(seconds);
       Report report =

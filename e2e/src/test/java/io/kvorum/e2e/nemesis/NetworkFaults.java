@@ -106,7 +106,7 @@ final class NetworkFaults {
 
   private void cutBothWays(Route route) {
     network.cut(route);
-    network.cut(route.back());
+    network.cut(route.reverse());
   }
 
   private List<Integer> others(int member) {

@@ -82,7 +82,7 @@ final class Recorder {
   /// counts as unknown, too.
   private static Outcome recorded(ClientException.Outcome outcome) {
     return switch (outcome) {
-      case NOT_DONE -> new Outcome.Refused();
+      case NOT_DONE -> new Outcome.Rejected();
       case DONE, UNKNOWN -> new Outcome.Unknown();
     };
   }
@@ -101,7 +101,7 @@ final class Recorder {
       case Request.PutAll _ -> "txn";
       case Request.CompareAndPut _ -> "cas";
       case Request.Delete _ -> "delete";
-      case Request.PastRange _ -> "past range";
+      case Request.HistoricalRange _ -> "past range";
       case Request.Range range -> range.isSerializable() ? "serializable range" : "range";
     };
   }

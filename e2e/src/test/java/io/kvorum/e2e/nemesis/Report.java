@@ -71,7 +71,7 @@ record Report(
             listed(calls),
             listed(faults),
             lost.sectors(),
-            lost.growthBytes(),
+            lost.truncatedBytes(),
             ledTerms,
             snapshots,
             seconds(unavailability.total()),

@@ -11,7 +11,7 @@ import io.kvorum.client.WatchSpec;
 import io.kvorum.client.Watcher;
 import io.kvorum.e2e.cluster.Cluster;
 import io.kvorum.e2e.cluster.ClusterMember;
-import io.kvorum.e2e.history.Committed;
+import io.kvorum.e2e.history.CommittedHistory;
 import io.kvorum.e2e.history.WatchCheck;
 import io.kvorum.e2e.history.WatchRecord;
 import io.kvorum.proto.etcd.HashKVRequest;
@@ -60,7 +60,7 @@ final class Settlement {
             load.archive().seenRevision(), revision, load.archive().end());
       }
       load.watchers().awaitRevision(revision, LIMIT.toNanos());
-      Committed committed = load.archive().committed();
+      CommittedHistory committed = load.archive().committed();
       cluster.members().forEach(member -> compare(member, committed));
     }
   }
@@ -146,7 +146,7 @@ final class Settlement {
   }
 
   /// Checks that a member shows the final state, and all of the history that is not compacted.
-  private void compare(ClusterMember member, Committed committed) {
+  private void compare(ClusterMember member, CommittedHistory committed) {
     try (Client client = access.client(List.of(member.endpoint()), CALL_LIMIT)) {
       String name = "final " + member.name();
       var _ = Caller.readAll(load.recorder(), name, client, true);

@@ -7,7 +7,7 @@ import io.kvorum.client.WatchListener;
 import io.kvorum.client.WatchSpec;
 import io.kvorum.client.Watcher;
 import io.kvorum.e2e.ServerKind;
-import io.kvorum.e2e.history.Committed;
+import io.kvorum.e2e.history.CommittedHistory;
 import io.kvorum.e2e.history.WatchCheck;
 import io.kvorum.e2e.history.WatchRecord;
 import io.kvorum.proto.mvcc.Event;
@@ -92,7 +92,7 @@ final class WatchCrowd implements AutoCloseable {
 
   /// Returns everything that the watchers should not have received, or have missed. May be called
   /// only after the run has ended.
-  List<String> violations(Committed committed, long lastRevision) {
+  List<String> violations(CommittedHistory committed, long lastRevision) {
     List<String> violations = new ArrayList<>();
     for (Seen seen : all) {
       boolean stayed = present.contains(seen) && !seen.isCompacted;

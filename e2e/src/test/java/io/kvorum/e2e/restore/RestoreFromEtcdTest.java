@@ -10,7 +10,7 @@ import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
 import io.grpc.stub.StreamObserver;
 import io.kvorum.e2e.Directories;
-import io.kvorum.e2e.EtcdPrograms;
+import io.kvorum.e2e.EtcdBinaries;
 import io.kvorum.e2e.Ports;
 import io.kvorum.e2e.Processes;
 import io.kvorum.e2e.Seeds;
@@ -58,12 +58,12 @@ class RestoreFromEtcdTest {
   private static final int KILLS = 6;
   private static final ByteString ALL = ByteString.copyFrom(new byte[] {0});
 
-  private final long seed = Seeds.chosen();
+  private final long seed = Seeds.forThisRun();
 
   @Test
   void currentEtcd_restoredIntoThreeMembers_answersAlike(@TempDir Path directory) throws Exception {
-    var etcd = EtcdPrograms.find("etcd");
-    assumeTrue(etcd.isPresent(), EtcdPrograms.REMEDY);
+    var etcd = EtcdBinaries.find("etcd");
+    assumeTrue(etcd.isPresent(), EtcdBinaries.SKIP_REASON);
     compare(etcd.get(), directory, Integer.getInteger("kvorum.changes", 20_000));
   }
 
@@ -75,8 +75,8 @@ class RestoreFromEtcdTest {
   }
 
   private void compare(Path etcd, Path directory, int changes) throws Exception {
-    var etcdctl = EtcdPrograms.find("etcdctl");
-    assumeTrue(etcdctl.isPresent(), EtcdPrograms.REMEDY);
+    var etcdctl = EtcdBinaries.find("etcdctl");
+    assumeTrue(etcdctl.isPresent(), EtcdBinaries.SKIP_REASON);
     Path file = directory.resolve("backup");
     List<AutoCloseable> opened = new ArrayList<>();
     try {

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.kvorum.client.Client;
 import io.kvorum.client.Get;
-import io.kvorum.e2e.EtcdPrograms;
+import io.kvorum.e2e.EtcdBinaries;
 import io.kvorum.e2e.Processes;
 import io.kvorum.e2e.ServerKind;
 import io.kvorum.e2e.ServerProcess;
@@ -38,7 +38,7 @@ class EtcdImportTest {
 
   @BeforeAll
   static void saveBackup() throws Exception {
-    assumeTrue(EtcdPrograms.find("etcd").isPresent(), EtcdPrograms.REMEDY);
+    assumeTrue(EtcdBinaries.find("etcd").isPresent(), EtcdBinaries.SKIP_REASON);
     try (ServerProcess etcd = ServerProcess.start(ServerKind.ETCD.command(), source)) {
       put(etcd, "saved");
       run("etcdctl", List.of("--endpoints=" + etcd.endpoint(), "snapshot", "save", backup()));
@@ -62,7 +62,7 @@ class EtcdImportTest {
 
   private static void run(String program, List<String> arguments) throws Exception {
     List<String> command = new ArrayList<>(arguments);
-    command.addFirst(EtcdPrograms.find(program).orElseThrow().toString());
+    command.addFirst(EtcdBinaries.find(program).orElseThrow().toString());
     Processes.run(command);
   }
 

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.kvorum.client.Client;
-import io.kvorum.e2e.EtcdPrograms;
+import io.kvorum.e2e.EtcdBinaries;
 import io.kvorum.e2e.Seeds;
 import io.kvorum.e2e.ServerKind;
 import io.kvorum.e2e.ServerProcess;
@@ -41,8 +41,8 @@ class SnapshotFilesTest {
 
   @Test
   void kvorumWithHistory_savedAndRestoredIntoBoth_answersTheSame() throws Exception {
-    assumeTrue(EtcdPrograms.find("etcd").isPresent(), EtcdPrograms.REMEDY);
-    long seed = Seeds.chosen();
+    assumeTrue(EtcdBinaries.find("etcd").isPresent(), EtcdBinaries.SKIP_REASON);
+    long seed = Seeds.forThisRun();
     Path file = directory.resolve("backup.db");
     Path ofEtcd = Files.createDirectory(directory.resolve("etcd"));
     Path ofKvorum = Files.createDirectory(directory.resolve("kvorum"));
@@ -104,7 +104,7 @@ class SnapshotFilesTest {
   /// Runs one of etcd's programs, and returns its output.
   private String run(String program, Object... arguments) throws IOException, InterruptedException {
     List<String> command = new ArrayList<>();
-    command.add(EtcdPrograms.find(program).orElseThrow().toString());
+    command.add(EtcdBinaries.find(program).orElseThrow().toString());
     for (Object argument : arguments) {
       command.add(argument.toString());
     }

@@ -6,11 +6,11 @@ import java.util.TreeMap;
 
 /// All revisions that a cluster has had, as they are read back after a test. They give the order in
 /// which the changes took effect.
-public final class Committed {
+public final class CommittedHistory {
   private final NavigableMap<Long, List<Change>> revisions = new TreeMap<>();
 
   /// Adds a revision with its changes.
-  public Committed add(long revision, List<Change> changes) {
+  public CommittedHistory add(long revision, List<Change> changes) {
     revisions.put(revision, List.copyOf(changes));
     return this;
   }
@@ -25,12 +25,12 @@ public final class Committed {
 
   /// Shows the keys as they were at one revision after the other. It can only go forward.
   final class Replay {
-    private final NavigableMap<String, Pair> keys = new TreeMap<>();
+    private final NavigableMap<String, ObservedKeyValue> keys = new TreeMap<>();
     private long revision;
 
     /// Moves on to the revision `wanted`, which must not be lower than the last one, and returns
     /// the keys at that revision.
-    NavigableMap<String, Pair> to(long wanted) {
+    NavigableMap<String, ObservedKeyValue> to(long wanted) {
       for (var next : revisions.subMap(revision, false, wanted, true).entrySet()) {
         next.getValue().forEach(change -> apply(next.getKey(), change));
       }
@@ -44,10 +44,10 @@ public final class Committed {
         keys.remove(key);
         return;
       }
-      Pair before = keys.get(key);
+      ObservedKeyValue before = keys.get(key);
       long created = before == null ? at : before.createRevision();
       long version = before == null ? 1 : before.version() + 1;
-      keys.put(key, new Pair(key, change.value().get(), created, at, version));
+      keys.put(key, new ObservedKeyValue(key, change.value().get(), created, at, version));
     }
   }
 }

@@ -15,23 +15,23 @@ import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 
 /// A certificate authority for tests. It issues certificates for servers and clients, and
 /// revocation lists. [CertificateFiles] writes them to files.
-public final class Authority {
+public final class TestCertificateAuthority {
   /// Certificates are valid for this time before and after now, because some tests change clocks.
   private static final Duration VALIDITY = Duration.ofDays(30);
 
-  private static final String ADDRESS = "[0-9.]+|.*:.*";
+  private static final String IP_ADDRESS = "[0-9.]+|.*:.*";
 
-  private final X509Bundle own;
+  private final X509Bundle root;
 
   /// Creates an authority with a new key.
   ///
   /// @param name the common name in its own certificate. Authorities that are trusted at the same
   ///   time need different names
-  public Authority(String name) {
-    own =
-        made(
+  public TestCertificateAuthority(String name) {
+    root =
+        unchecked(
             () ->
-                about(name, Instant.now().plus(VALIDITY))
+                template(name, Instant.now().plus(VALIDITY))
                     .setIsCertificateAuthority(true)
                     .setKeyUsage(
                         true,
@@ -56,23 +56,25 @@ public final class Authority {
   public CertificateFiles issueTo(Path directory, String commonName, String... hosts)
       throws IOException {
     return new CertificateFiles(
-        directory, CertificateFiles.Replacement.ONE_BY_ONE, issue(commonName, hosts), this);
+        directory, CertificateFiles.Replacement.PER_FILE, issue(commonName, hosts), this);
   }
 
   private X509Bundle issue(String commonName, Instant expiry, String... hosts) {
     CertificateBuilder certificate =
-        about(commonName, expiry).addExtendedKeyUsageServerAuth().addExtendedKeyUsageClientAuth();
+        template(commonName, expiry)
+            .addExtendedKeyUsageServerAuth()
+            .addExtendedKeyUsageClientAuth();
     for (String host : hosts) {
       certificate =
-          host.matches(ADDRESS)
+          host.matches(IP_ADDRESS)
               ? certificate.addSanIpAddress(host)
               : certificate.addSanDnsName(host);
     }
     CertificateBuilder complete = certificate;
-    return made(() -> complete.buildIssuedBy(own));
+    return unchecked(() -> complete.buildIssuedBy(root));
   }
 
-  private static CertificateBuilder about(String commonName, Instant expiry) {
+  private static CertificateBuilder template(String commonName, Instant expiry) {
     return new CertificateBuilder()
         .ecp256()
         .subject("CN=" + commonName)
@@ -83,28 +85,29 @@ public final class Authority {
   /// Returns a list in DER form that revokes these certificates.
   public byte[] revoke(X509Bundle... revoked) {
     Date now = Date.from(Instant.now());
-    X509v2CRLBuilder list =
+    X509v2CRLBuilder crl =
         new X509v2CRLBuilder(
-            X500Name.getInstance(own.getCertificate().getSubjectX500Principal().getEncoded()), now);
-    for (X509Bundle one : revoked) {
-      list.addCRLEntry(one.getCertificate().getSerialNumber(), now, CRLReason.unspecified);
+            X500Name.getInstance(root.getCertificate().getSubjectX500Principal().getEncoded()),
+            now);
+    for (X509Bundle certificate : revoked) {
+      crl.addCRLEntry(certificate.getCertificate().getSerialNumber(), now, CRLReason.unspecified);
     }
-    return made(
+    return unchecked(
         () ->
-            list.build(
+            crl.build(
                     new JcaContentSignerBuilder("SHA256withECDSA")
-                        .build(own.getKeyPair().getPrivate()))
+                        .build(root.getKeyPair().getPrivate()))
                 .getEncoded());
   }
 
   /// The authority's own certificate in PEM form.
   public String certificate() {
-    return own.getCertificatePEM();
+    return root.getCertificatePEM();
   }
 
-  private static <T> T made(Callable<T> work) {
+  private static <T> T unchecked(Callable<T> action) {
     try {
-      return work.call();
+      return action.call();
     } catch (Exception e) {
       throw new IllegalStateException("cannot make a certificate or a revocation list", e);
     }

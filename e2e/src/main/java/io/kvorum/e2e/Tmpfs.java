@@ -7,27 +7,27 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /// A file system of a few MiB in memory, which tests can fill completely.
-public final class SmallDisk implements AutoCloseable {
+public final class Tmpfs implements AutoCloseable {
   private static final int BLOCK_BYTES = 64 << 10;
 
   private final Path root;
 
-  private SmallDisk(Path root) {
+  private Tmpfs(Path root) {
     this.root = root;
   }
 
   /// Whether this process has the right to mount such a file system.
-  public static boolean isAvailable(Path folder) throws IOException {
-    Path probe = Files.createDirectory(folder.resolve("probe"));
+  public static boolean isAvailable(Path directory) throws IOException {
+    Path probe = Files.createDirectory(directory.resolve("probe"));
     boolean mounted = run("mount", "-t", "tmpfs", "-o", "size=1m", "tmpfs", probe.toString()) == 0;
     if (mounted) {
-      new SmallDisk(probe).close();
+      new Tmpfs(probe).close();
     }
     Files.delete(probe);
     return mounted;
   }
 
-  public static SmallDisk mount(Path root, int mebibytes) throws IOException {
+  public static Tmpfs mount(Path root, int mebibytes) throws IOException {
     succeed(
         "mount",
         "-t",
@@ -36,7 +36,7 @@ public final class SmallDisk implements AutoCloseable {
         "size=" + mebibytes + "m",
         "tmpfs",
         Files.createDirectories(root).toString());
-    return new SmallDisk(root);
+    return new Tmpfs(root);
   }
 
   public Path root() {
@@ -62,7 +62,7 @@ public final class SmallDisk implements AutoCloseable {
   }
 
   /// Frees the space that [#fill] took.
-  public void makeRoom() throws IOException {
+  public void freeSpace() throws IOException {
     Files.delete(root.resolve("filler"));
   }
 

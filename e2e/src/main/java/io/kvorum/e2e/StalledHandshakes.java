@@ -12,29 +12,29 @@ import javax.net.ssl.SSLEngine;
 
 /// Connections that begin a TLS handshake and never end it: each sends a valid first message, gets
 /// the server's answer, and then sends nothing. Used by one thread.
-public final class HandshakeCrowd implements AutoCloseable {
-  private static final int PATIENCE_MILLIS = 30_000;
+public final class StalledHandshakes implements AutoCloseable {
+  private static final int READ_TIMEOUT_MILLIS = 30_000;
 
   private final List<Socket> connections = new ArrayList<>();
 
-  private HandshakeCrowd() {}
+  private StalledHandshakes() {}
 
   /// Opens the connections to a port of this machine, and returns when the server has answered all.
-  public static HandshakeCrowd begin(int port, int count) throws IOException {
-    HandshakeCrowd crowd = new HandshakeCrowd();
+  public static StalledHandshakes open(int port, int count) throws IOException {
+    StalledHandshakes handshakes = new StalledHandshakes();
     byte[] hello = clientHello();
     for (int i = 0; i < count; i++) {
       Socket connection = new Socket(InetAddress.getLoopbackAddress(), port);
-      crowd.connections.add(connection);
-      connection.setSoTimeout(PATIENCE_MILLIS);
+      handshakes.connections.add(connection);
+      connection.setSoTimeout(READ_TIMEOUT_MILLIS);
       connection.getOutputStream().write(hello);
     }
-    for (Socket connection : crowd.connections) {
+    for (Socket connection : handshakes.connections) {
       if (connection.getInputStream().read() < 0) {
         throw new IOException("the server has closed the connection during the handshake");
       }
     }
-    return crowd;
+    return handshakes;
   }
 
   /// The first message of a TLS handshake.

@@ -12,33 +12,33 @@ import org.jspecify.annotations.Nullable;
 
 /// Listens at the address that a member advertises, as long as the member's process runs. So
 /// connections to a dead member are refused, as the kernel would refuse them without this proxy.
-final class Front implements AutoCloseable {
+final class PeerListener implements AutoCloseable {
   private static final int BACKLOG = 128;
   private static final int POLL_MILLIS = 5;
 
   private final int port;
   private final BooleanSupplier isRunning;
-  private final Consumer<Socket> callers;
-  private @Nullable ServerSocket listening; // while the process runs
+  private final Consumer<Socket> handler;
+  private @Nullable ServerSocket serverSocket; // while the process runs
   private boolean isClosed;
 
   /// Starts to follow the member's process.
   ///
   /// @param callers receives every connection, in a thread of its own
-  Front(int port, BooleanSupplier isRunning, Consumer<Socket> callers) {
+  PeerListener(int port, BooleanSupplier isRunning, Consumer<Socket> handler) {
     this.port = port;
     this.isRunning = isRunning;
-    this.callers = callers;
-    Thread.ofVirtual().name("front-" + port).start(this::watch);
+    this.handler = handler;
+    Thread.ofVirtual().name("front-" + port).start(this::monitor);
   }
 
   int port() {
     return port;
   }
 
-  private void watch() {
+  private void monitor() {
     try {
-      while (follow(isRunning.getAsBoolean())) {
+      while (update(isRunning.getAsBoolean())) {
         TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
       }
     } catch (IOException e) {
@@ -48,17 +48,17 @@ final class Front implements AutoCloseable {
     }
   }
 
-  private synchronized boolean follow(boolean isOpen) throws IOException {
+  private synchronized boolean update(boolean shouldListen) throws IOException {
     if (isClosed) {
       return false;
     }
-    if (isOpen && listening == null) {
+    if (shouldListen && serverSocket == null) {
       ServerSocket opened = new ServerSocket(port, BACKLOG, InetAddress.getLoopbackAddress());
-      listening = opened;
+      serverSocket = opened;
       Thread.ofVirtual().name("front-accept").start(() -> accept(opened));
-    } else if (!isOpen && listening != null) {
-      listening.close();
-      listening = null;
+    } else if (!shouldListen && serverSocket != null) {
+      serverSocket.close();
+      serverSocket = null;
     }
     return true;
   }
@@ -66,8 +66,8 @@ final class Front implements AutoCloseable {
   private void accept(ServerSocket from) {
     try {
       while (true) {
-        Socket caller = from.accept();
-        Thread.ofVirtual().name("front-connection").start(() -> callers.accept(caller));
+        Socket connection = from.accept();
+        Thread.ofVirtual().name("front-connection").start(() -> handler.accept(connection));
       }
     } catch (IOException e) {
       if (!from.isClosed()) {
@@ -80,8 +80,8 @@ final class Front implements AutoCloseable {
   public synchronized void close() {
     isClosed = true;
     try {
-      if (listening != null) {
-        listening.close();
+      if (serverSocket != null) {
+        serverSocket.close();
       }
     } catch (IOException e) {
       throw new UncheckedIOException(e);

@@ -1,4 +1,0 @@
-package io.kvorum.e2e.history;
-
-/// A key with its value and revisions, as a response shows it.
-public record Pair(String key, String value, long createRevision, long modRevision, long version) {}
