@@ -1,9 +1,8 @@
 /*
- * Changes the wall clock that one process sees. The clock of the machine stays as it is.
+ * An LD_PRELOAD library that shifts the wall clock of one process, leaving the system clock alone.
  *
- * LD_PRELOAD loads this library into the process. CLOCK_JUMP names a file of 8 bytes: the number of nanoseconds by which the
- * process's clock is ahead, in the byte order of the machine. A test may change it at any time. Monotonic clocks are not
- * affected, as when somebody sets the time of the machine.
+ * CLOCK_JUMP names an 8-byte file that holds the offset in nanoseconds, in native byte order. A test may change it at any
+ * time. As with a real clock change, monotonic clocks are not affected.
  */
 #define _GNU_SOURCE
 #include <dlfcn.h>

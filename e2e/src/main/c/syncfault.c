@@ -1,9 +1,9 @@
 /*
- * Makes the calls of fsync and fdatasync in one process slow, or makes them fail.
+ * An LD_PRELOAD library that delays or fails fsync and fdatasync in one process.
  *
- * LD_PRELOAD loads this library into the process. SYNC_FAULT names a file that a test may create, change and delete at any
- * time. While it contains "delay N", every call takes N milliseconds longer; deleting the file ends the calls that wait.
- * While it contains "fail", every call fails with EIO and syncs nothing.
+ * SYNC_FAULT names a control file that a test may create, change or delete at any time. While it contains "delay N", every
+ * call is delayed by N milliseconds; deleting the file releases the delayed calls. While it contains "fail", every call
+ * fails with EIO and syncs nothing.
  */
 #define _GNU_SOURCE
 #include <dlfcn.h>
@@ -17,7 +17,7 @@
 
 #define POLL_MILLIS 50
 
-/* Waits if the file asks for a delay. Returns whether the call must fail. */
+/* Applies the configured delay, and returns whether the call should fail. */
 static int disturbed(void) {
   char order[32];
   const char *name = getenv("SYNC_FAULT");

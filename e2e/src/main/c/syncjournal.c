@@ -1,15 +1,15 @@
 /*
- * Records which bytes of files a process has written, and which of them it has synced. After the process was killed, a test
- * removes the bytes that were not synced, as a power failure would.
+ * An LD_PRELOAD library that records which bytes a process writes and which it syncs. After killing the process, a test
+ * discards the unsynced bytes to simulate a power failure.
  *
- * LD_PRELOAD loads this library into the process. SYNC_JOURNAL names the journal, and SYNC_ROOT the directory to watch. The
- * journal is written without buffering, so it is complete after a kill -9. It has one line per event:
+ * SYNC_JOURNAL names the journal, and SYNC_ROOT the directory to track. The journal is unbuffered, so it is complete even
+ * after SIGKILL. It has one line per event:
  *
- *   W <file> <offset> <length>   these bytes were written, and are not yet synced
- *   S <file> <size>              the file was synced with everything written so far
- *   T <file> <size>              the file was truncated or extended to this size
+ *   W <file> <offset> <length>   bytes were written but not yet synced
+ *   S <file> <size>              all earlier writes to the file were synced
+ *   T <file> <size>              the file was truncated or extended
  *
- * A file is identified by its inode and its time of creation, because files are renamed and inodes are used again.
+ * Files are identified by inode number and creation time, because files get renamed and inodes get reused.
  */
 #define _GNU_SOURCE
 #include <dlfcn.h>
@@ -38,7 +38,7 @@ __attribute__((constructor)) static void open_journal(void) {
   }
 }
 
-/* Finds the identity and the size of a file. Returns false if it is not a regular file below SYNC_ROOT. */
+/* Looks up the identity and size of a file. Returns false unless it is a regular file under SYNC_ROOT. */
 static int name_of(int fd, char *name, size_t room, long long *size) {
   char link[64], path[PATH_MAX];
   struct statx status;

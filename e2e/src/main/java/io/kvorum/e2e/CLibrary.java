@@ -3,16 +3,16 @@ package io.kvorum.e2e;
 import java.io.IOException;
 import java.nio.file.Path;
 
-/// Compiles the C libraries of this module, which `LD_PRELOAD` loads into servers under test.
+/// Compiles the fault-injection libraries that `LD_PRELOAD` loads into servers under test.
 public final class CLibrary {
   private static final Path SOURCES =
       Path.of(System.getProperty("kvorum.root", "."), "e2e/src/main/c").toAbsolutePath();
 
   private CLibrary() {}
 
-  /// Compiles `NAME.c` to `NAME.so` in `directory`, and returns the path of the library.
+  /// Compiles `NAME.c` to `directory/NAME.so` and returns the path of the library.
   ///
-  /// @param compiler a C compiler that accepts the options of gcc
+  /// @param compiler a gcc-compatible C compiler
   public static Path compile(Path compiler, String name, Path directory) throws IOException {
     Path source = SOURCES.resolve(name + ".c");
     Path library = directory.resolve(name + ".so");

@@ -16,8 +16,8 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/// The certificate files of a server or a client: what it presents, whom it trusts, and what is
-/// revoked. They can be replaced while processes read them. Used by one thread.
+/// The TLS files of a server or client: certificate, private key, trusted CAs and CRL. They can be
+/// rotated while other processes read them. Not thread-safe.
 public final class CertificateFiles {
   private static final String CERTIFICATE = "tls.crt";
   private static final String KEY = "tls.key";
@@ -30,16 +30,16 @@ public final class CertificateFiles {
   private final Map<String, byte[]> contents = new TreeMap<>();
   private int generation;
 
-  /// How new files take the place of the old ones.
+  /// How the files are rotated.
   public enum Replacement {
-    /// One after the other: each is written beside the old one, and then moved to its place.
+    /// Each file is written to a temporary name and then renamed.
     PER_FILE,
-    /// All at once, as in a Kubernetes secret: the files are links into a directory, to which
-    /// another link leads, and that link is replaced.
+    /// All files change together, as in a Kubernetes secret volume: they resolve through one
+    /// directory symlink, which is swapped.
     ATOMIC
   }
 
-  /// Writes the files. At first, nothing is revoked.
+  /// Writes the files, with an empty CRL.
   public CertificateFiles(
       Path directory,
       Replacement replacement,
@@ -67,7 +67,7 @@ public final class CertificateFiles {
     replace(contentsOf(identity));
   }
 
-  /// Replaces the trusted authorities.
+  /// Replaces the set of trusted CAs.
   public void trust(TestCertificateAuthority... trusted) throws IOException {
     String all =
         Stream.of(trusted)
@@ -76,9 +76,9 @@ public final class CertificateFiles {
     replace(Map.of(TRUSTED_CAS, all.getBytes(US_ASCII)));
   }
 
-  /// Replaces the revocation list.
+  /// Replaces the CRL.
   ///
-  /// @param list in DER form; anything else makes the file unusable
+  /// @param crl a DER-encoded CRL; any other content makes the file invalid
   public void setCrl(byte[] crl) throws IOException {
     replace(Map.of(CRL, crl));
   }
@@ -115,28 +115,27 @@ public final class CertificateFiles {
     Files.move(file, directory.resolve(name), StandardCopyOption.ATOMIC_MOVE);
   }
 
-  /// The PEM file with the certificate that is presented.
+  /// The certificate, in PEM format.
   public Path certificate() {
     return directory.resolve(CERTIFICATE);
   }
 
-  /// The PEM file with the private key of that certificate.
+  /// The private key, in PEM format.
   public Path key() {
     return directory.resolve(KEY);
   }
 
-  /// The PEM file with the certificates of the trusted authorities.
+  /// The trusted CA certificates, in PEM format.
   public Path trustedCas() {
     return directory.resolve(TRUSTED_CAS);
   }
 
-  /// The DER file with the revocation list.
+  /// The CRL, in DER format.
   public Path crl() {
     return directory.resolve(CRL);
   }
 
-  /// The flags with which a server uses these files for clients and for other members, and demands
-  /// certificates from both.
+  /// The server flags that require mutual TLS from both clients and peers, using these files.
   public List<String> flags() {
     return Stream.of("", "peer-")
         .flatMap(
@@ -149,13 +148,12 @@ public final class CertificateFiles {
         .toList();
   }
 
-  /// The flags with which a server also reads the revocation list.
+  /// The server flags that enable CRL checks.
   public List<String> revocationFlags() {
     return List.of("--client-crl-file=" + crl(), "--peer-crl-file=" + crl());
   }
 
-  /// Lets a gRPC client present the certificate, and check the server's. Later replacements do not
-  /// affect it.
+  /// Returns gRPC client credentials for mutual TLS. They do not pick up later rotations.
   public ChannelCredentials credentials() {
     try {
       return TlsChannelCredentials.newBuilder()

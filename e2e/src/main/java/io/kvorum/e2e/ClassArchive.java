@@ -9,13 +9,13 @@ import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 
-/// An archive of the classes that the packaged server loads at its start. It halves the CPU time of
-/// a start, and the tests start hundreds of servers.
+/// A class data sharing (CDS) archive for the packaged server. It halves the CPU time of startup,
+/// which adds up because the tests start hundreds of servers.
 final class ClassArchive {
   private ClassArchive() {}
 
-  /// Returns the archive for servers that run with these options and this jar. The first caller
-  /// after a build creates it. Other callers wait, in this process and in others.
+  /// Returns the archive for the given JVM options and jar, creating it if it is missing or older
+  /// than the jar. Concurrent callers, in this or other processes, block until it is ready.
   static Path of(List<String> java, String jar) throws IOException {
     Path target = Path.of(System.getProperty("kvorum.root", "."), "target").toAbsolutePath();
     Path archive = target.resolve("server-classes.jsa");

@@ -4,11 +4,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
 
-/// Finds the programs of the etcd with which Kvorum is compared. `e2e/etcd/build` builds the
-/// release that `e2e/etcd/go.mod` names into `target/etcd`. `-Dkvorum.etcd=DIRECTORY` selects other
-/// programs.
+/// Locates the etcd binaries that Kvorum is compared against. `e2e/etcd/build` builds the release
+/// pinned in `e2e/etcd/go.mod` into `target/etcd`; `-Dkvorum.etcd=DIRECTORY` overrides that
+/// location.
 public final class EtcdBinaries {
-  /// Why a test that needs these programs was skipped, and what to do about it.
+  /// The message for tests that are skipped because the binaries are missing.
   public static final String SKIP_REASON = "needs a current etcd: run e2e/etcd/build";
 
   private EtcdBinaries() {}

@@ -11,12 +11,12 @@ import java.nio.file.StandardOpenOption;
 import java.util.BitSet;
 import java.util.concurrent.ThreadLocalRandom;
 
-/// Hands out free ports of 127.0.0.1. They are below the ports that Linux assigns to outgoing
-/// connections, so a server that was stopped finds its port still free when it starts again.
+/// Allocates free loopback ports below Linux's ephemeral range, so that an outgoing connection
+/// cannot take a server's port while it restarts.
 ///
-/// A port belongs to this process until the process ends, even while nobody listens on it. To mark
-/// it, the process locks the byte at the port's number in a file that all processes of this user
-/// share.
+/// A port stays reserved until this process exits, even when nothing listens on it. The reservation
+/// is a one-byte lock, at the offset of the port number, on a file shared by all of the user's
+/// processes.
 public final class Ports {
   private static final int FIRST = 10_000;
   private static final int END = 32_768;
@@ -24,12 +24,12 @@ public final class Ports {
   private static final FileChannel LOCKS = locks();
   private static final BitSet RESERVED = new BitSet(END);
 
-  /// Runs through all ports in turn, so that a port is not handed out again soon.
+  /// Advances round-robin, so that a port is not reused for a long time.
   private static int next = ThreadLocalRandom.current().nextInt(END - FIRST);
 
   private Ports() {}
 
-  /// Returns a port on which nobody listens and which no other process has.
+  /// Returns a port that is neither in use nor reserved by another process.
   public static synchronized int free() throws IOException {
     for (int i = FIRST; i < END; i++) {
       int port = FIRST + next;
@@ -41,7 +41,7 @@ public final class Ports {
     throw new IOException("no free port");
   }
 
-  /// Whether this process has the port. Takes the port if no other process has it.
+  /// Reserves the port if possible, and returns whether this process holds the reservation.
   static synchronized boolean tryReserve(int port) throws IOException {
     if (!RESERVED.get(port)) {
       RESERVED.set(port, LOCKS.tryLock(port, 1, false) != null);

@@ -14,14 +14,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 
-/// Simulates a power failure after a process has been killed: any of the 512-byte sectors that were
-/// written but not synced may be lost. `syncjournal.c` keeps a journal of writes and syncs, which
-/// tells which sectors these are.
+/// Simulates a power failure after a process has been killed: any 512-byte sector that was written
+/// but not synced may be lost. `syncjournal.c` records the writes and syncs that identify those
+/// sectors.
 ///
-/// If a file has grown since it was last synced, any prefix of the new part may survive, as on a
-/// journalling file system that writes data before metadata. Each sector that was overwritten in
-/// the older part either survives or is lost. A lost sector reads as zeros, because the server
-/// fills its files with zeros in advance.
+/// If a file has grown since its last sync, any prefix of the appended data may survive, as on a
+/// journaling file system in ordered mode. Each overwritten sector either survives or is lost. A
+/// lost sector reads as zeros, because the server preallocates its files with zeros.
 public final class PowerFailure {
   private static final int SECTOR = 512;
 
@@ -29,7 +28,7 @@ public final class PowerFailure {
   private final Path journal;
   private final Path root;
 
-  /// The sizes of the files when the process started. Everything in them counts as synced.
+  /// File sizes at process start. Data up to these sizes counts as synced.
   private Map<String, Long> sizesAtStart = Map.of();
 
   private PowerFailure(Path library, Path journal, Path root) {
@@ -38,15 +37,14 @@ public final class PowerFailure {
     this.root = root;
   }
 
-  /// Prepares the simulation for files below `root`. Compiles the library into `work` with the C
-  /// compiler `compiler`.
+  /// Sets up the simulation for the files under `root`, compiling the library into `work`.
   public static PowerFailure prepare(Path compiler, Path work, Path root) throws IOException {
     return new PowerFailure(
         CLibrary.compile(compiler, "syncjournal", work), work.resolve("sync.journal"), root);
   }
 
-  /// The environment variables with which the process must be started. Starts a new journal, so
-  /// everything that earlier processes have written counts as synced.
+  /// Returns the environment to start the process with. Also resets the journal, so everything that
+  /// earlier processes wrote counts as synced.
   public Map<String, String> environment() throws IOException {
     Files.deleteIfExists(journal);
     sizesAtStart = sizes();
@@ -56,7 +54,7 @@ public final class PowerFailure {
         "SYNC_ROOT", root.toRealPath().toString());
   }
 
-  /// Removes unsynced data, and returns how much was lost.
+  /// Discards a random subset of the unsynced data, and returns how much was lost.
   public Loss simulate(RandomGenerator random) throws IOException {
     Map<String, Unsynced> files = unsynced();
     long sectors = 0;
@@ -74,10 +72,10 @@ public final class PowerFailure {
     return new Loss(sectors, truncated);
   }
 
-  /// What a power failure has removed.
+  /// The data lost in a power failure.
   ///
-  /// @param sectors how many overwritten sectors were lost
-  /// @param growthBytes by how many bytes files became shorter
+  /// @param sectors the number of overwritten sectors that were lost
+  /// @param truncatedBytes the total number of bytes cut from the ends of files
   public record Loss(long sectors, long truncatedBytes) {}
 
   private static Loss simulate(Path path, Unsynced file, RandomGenerator random)

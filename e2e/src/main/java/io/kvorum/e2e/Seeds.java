@@ -10,8 +10,8 @@ public final class Seeds {
 
   private Seeds() {}
 
-  /// The value of `-Dkvorum.seed`, or else a number that follows from the commit, so that each
-  /// commit is tested with another seed and can be tested again with the same one.
+  /// Returns `-Dkvorum.seed` if it is set. Otherwise derives the seed from the commit hash, so that
+  /// it varies between commits but is reproducible for each.
   public static long forThisRun() {
     return Long.getLong("kvorum.seed", fromCommit());
   }

@@ -6,20 +6,20 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/// The server that a process runs. Both accept etcd's flags.
+/// A server implementation. Both accept etcd's flags.
 public enum ServerKind {
-  /// The packaged Kvorum of this checkout. Classes in the directory `-Dkvorum.server.patch` replace
-  /// its own. If `-Dkvorum.launcher` names a script, that script starts the server, as it does for
-  /// users.
+  /// The Kvorum packaged from this checkout. Classes in the directory `-Dkvorum.server.patch`
+  /// override those in the jar. If `-Dkvorum.launcher` is set, that script starts the server, as in
+  /// production.
   KVORUM,
-  /// The etcd of [EtcdBinaries].
+  /// The etcd that [EtcdBinaries] locates.
   ETCD;
 
   private static final String PATCH = System.getProperty("kvorum.server.patch", "");
 
-  /// The command that starts the server, without flags.
+  /// Returns the command that starts the server, without flags.
   ///
-  /// @throws IOException if the server is not installed or not built
+  /// @throws IOException if the server has not been built or installed
   public List<String> command() throws IOException {
     return switch (this) {
       case KVORUM -> {
@@ -34,7 +34,7 @@ public enum ServerKind {
     };
   }
 
-  /// The command line with which the packaged Kvorum restores a backup, without its arguments.
+  /// Returns the command that restores a Kvorum backup, without arguments.
   public static List<String> restore() throws IOException {
     List<String> command = new ArrayList<>(KVORUM.command());
     String server = command.removeLast();
@@ -43,7 +43,8 @@ public enum ServerKind {
     return command;
   }
 
-  /// The command that starts the packaged Kvorum with the classes in `patch` instead of its own.
+  /// Returns the command that starts Kvorum with the classes in `patch` overriding those in the
+  /// jar.
   public static List<String> patchedKvorum(Path patch) {
     return server(
         javaWithNativeCode(), patch + File.pathSeparator + libraries().resolve("kvorum.jar"));

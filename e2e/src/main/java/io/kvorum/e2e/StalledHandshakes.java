@@ -10,8 +10,8 @@ import java.util.List;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
 
-/// Connections that begin a TLS handshake and never end it: each sends a valid first message, gets
-/// the server's answer, and then sends nothing. Used by one thread.
+/// Connections that stall in the TLS handshake: each sends a valid ClientHello, receives the
+/// server's response, and then goes silent. Not thread-safe.
 public final class StalledHandshakes implements AutoCloseable {
   private static final int READ_TIMEOUT_MILLIS = 30_000;
 
@@ -19,7 +19,7 @@ public final class StalledHandshakes implements AutoCloseable {
 
   private StalledHandshakes() {}
 
-  /// Opens the connections to a port of this machine, and returns when the server has answered all.
+  /// Opens `count` connections to a local port, and waits until the server has responded on each.
   public static StalledHandshakes open(int port, int count) throws IOException {
     StalledHandshakes handshakes = new StalledHandshakes();
     byte[] hello = clientHello();
@@ -31,13 +31,13 @@ public final class StalledHandshakes implements AutoCloseable {
     }
     for (Socket connection : handshakes.connections) {
       if (connection.getInputStream().read() < 0) {
-        throw new IOException("the server has closed the connection during the handshake");
+        throw new IOException("the server closed the connection during the handshake");
       }
     }
     return handshakes;
   }
 
-  /// The first message of a TLS handshake.
+  /// Returns a TLS ClientHello record.
   public static byte[] clientHello() throws IOException {
     try {
       SSLEngine engine = SSLContext.getDefault().createSSLEngine();
@@ -48,7 +48,7 @@ public final class StalledHandshakes implements AutoCloseable {
       hello.flip().get(sent);
       return sent;
     } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("this JDK has no TLS", e);
+      throw new IllegalStateException("this JDK does not support TLS", e);
     }
   }
 

@@ -13,20 +13,19 @@ import org.bouncycastle.asn1.x509.CRLReason;
 import org.bouncycastle.cert.X509v2CRLBuilder;
 import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 
-/// A certificate authority for tests. It issues certificates for servers and clients, and
-/// revocation lists. [CertificateFiles] writes them to files.
+/// A certificate authority (CA) that issues server and client certificates and certificate
+/// revocation lists (CRLs). [CertificateFiles] writes them to disk.
 public final class TestCertificateAuthority {
-  /// Certificates are valid for this time before and after now, because some tests change clocks.
+  /// Certificates are valid this long before and after issuance, because tests shift the clock.
   private static final Duration VALIDITY = Duration.ofDays(30);
 
   private static final String IP_ADDRESS = "[0-9.]+|.*:.*";
 
   private final X509Bundle root;
 
-  /// Creates an authority with a new key.
+  /// Creates a CA with a new key.
   ///
-  /// @param name the common name in its own certificate. Authorities that are trusted at the same
-  ///   time need different names
+  /// @param name the CA's common name, which must be unique among CAs that are trusted together
   public TestCertificateAuthority(String name) {
     root =
         unchecked(
@@ -40,9 +39,9 @@ public final class TestCertificateAuthority {
                     .buildSelfSigned());
   }
 
-  /// Issues a certificate with a new key, which is valid now.
+  /// Issues a valid certificate with a new key.
   ///
-  /// @param hosts the DNS names and IP addresses for which it is valid
+  /// @param hosts the DNS names and IP addresses to use as subject alternative names
   public X509Bundle issue(String commonName, String... hosts) {
     return issue(commonName, Instant.now().plus(VALIDITY), hosts);
   }
@@ -52,7 +51,7 @@ public final class TestCertificateAuthority {
     return issue(commonName, Instant.now().minus(Duration.ofHours(1)), hosts);
   }
 
-  /// Like [#issue], and writes the certificate and all that belongs to it to `directory`.
+  /// Issues a certificate and writes it to `directory`, along with its key and the CA certificate.
   public CertificateFiles issueTo(Path directory, String commonName, String... hosts)
       throws IOException {
     return new CertificateFiles(
@@ -82,7 +81,7 @@ public final class TestCertificateAuthority {
         .notAfter(expiry);
   }
 
-  /// Returns a list in DER form that revokes these certificates.
+  /// Returns a DER-encoded CRL that revokes the given certificates.
   public byte[] revoke(X509Bundle... revoked) {
     Date now = Date.from(Instant.now());
     X509v2CRLBuilder crl =
@@ -100,7 +99,7 @@ public final class TestCertificateAuthority {
                 .getEncoded());
   }
 
-  /// The authority's own certificate in PEM form.
+  /// The CA certificate, in PEM format.
   public String certificate() {
     return root.getCertificatePEM();
   }
@@ -109,7 +108,7 @@ public final class TestCertificateAuthority {
     try {
       return action.call();
     } catch (Exception e) {
-      throw new IllegalStateException("cannot make a certificate or a revocation list", e);
+      throw new IllegalStateException("cannot create a certificate or CRL", e);
     }
   }
 }

@@ -2,11 +2,10 @@ package io.kvorum.e2e;
 
 import java.io.IOException;
 import java.io.OutputStream;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/// A file system of a few MiB in memory, which tests can fill completely.
+/// A small in-memory file system for disk-full tests.
 public final class Tmpfs implements AutoCloseable {
   private static final int BLOCK_BYTES = 64 << 10;
 
@@ -16,19 +15,22 @@ public final class Tmpfs implements AutoCloseable {
     this.root = root;
   }
 
-  /// Whether this process has the right to mount such a file system.
+  /// Whether this process has permission to mount a tmpfs.
   public static boolean isAvailable(Path directory) throws IOException {
     Path probe = Files.createDirectory(directory.resolve("probe"));
-    boolean mounted = run("mount", "-t", "tmpfs", "-o", "size=1m", "tmpfs", probe.toString()) == 0;
-    if (mounted) {
-      new Tmpfs(probe).close();
+    try {
+      mount(probe, 1).close();
+      return true;
+    } catch (IOException e) {
+      System.out.println(e.getMessage());
+      return false;
+    } finally {
+      Files.delete(probe);
     }
-    Files.delete(probe);
-    return mounted;
   }
 
   public static Tmpfs mount(Path root, int mebibytes) throws IOException {
-    succeed(
+    Processes.run(
         "mount",
         "-t",
         "tmpfs",
@@ -44,10 +46,10 @@ public final class Tmpfs implements AutoCloseable {
   }
 
   public void resize(int mebibytes) throws IOException {
-    succeed("mount", "-o", "remount,size=" + mebibytes + "m", root.toString());
+    Processes.run("mount", "-o", "remount,size=" + mebibytes + "m", root.toString());
   }
 
-  /// Takes all the space that is left.
+  /// Uses up all free space.
   public void fill() throws IOException {
     byte[] block = new byte[BLOCK_BYTES];
     try (OutputStream filler = Files.newOutputStream(root.resolve("filler"))) {
@@ -61,30 +63,13 @@ public final class Tmpfs implements AutoCloseable {
     }
   }
 
-  /// Frees the space that [#fill] took.
+  /// Releases the space that [#fill] used.
   public void freeSpace() throws IOException {
     Files.delete(root.resolve("filler"));
   }
 
-  private static void succeed(String... command) throws IOException {
-    int status = run(command);
-    if (status != 0) {
-      throw new IOException(String.join(" ", command) + " ended with status " + status);
-    }
-  }
-
-  private static int run(String... command) throws IOException {
-    Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
-    String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-    int status = process.onExit().join().exitValue();
-    if (!output.isEmpty()) {
-      System.out.print(output);
-    }
-    return status;
-  }
-
   @Override
   public void close() throws IOException {
-    succeed("umount", root.toString());
+    Processes.run("umount", root.toString());
   }
 }

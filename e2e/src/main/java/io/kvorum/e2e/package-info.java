@@ -1,8 +1,8 @@
-/// Starts real server processes for tests: the packaged Kvorum, or an etcd to compare it with. They
-/// use free ports of this machine, and only processes that a test has started are ended.
+/// The harness for end-to-end tests. It runs the packaged Kvorum, or etcd for comparison, as child
+/// processes on loopback ports, and only ever signals processes that it started.
 ///
-/// Start reading at [io.kvorum.e2e.ServerProcess]. The tests of this module run in the phase
-/// `integration-test`, because they need the packaged server.
+/// Start with [io.kvorum.e2e.ServerProcess] for one server, or [io.kvorum.e2e.cluster.Cluster] for
+/// several. The tests need the packaged server, so they run in Maven's `integration-test` phase.
 @NullMarked
 package io.kvorum.e2e;
 

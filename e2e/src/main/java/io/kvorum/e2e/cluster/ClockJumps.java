@@ -10,8 +10,8 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
 
-/// Moves the wall clock of one member. A library loaded into its process (`clockjump.c`) replaces
-/// the system calls that return the time of day. The measurement of durations is not affected.
+/// Shifts one member's wall clock. The preloaded library `clockjump.c` intercepts the time-of-day
+/// calls; monotonic clocks are not affected.
 public final class ClockJumps {
   private final Path library;
   private final Path controlFile;
@@ -21,9 +21,7 @@ public final class ClockJumps {
     this.controlFile = controlFile;
   }
 
-  /// Compiles the library with the C compiler `compiler`.
-  ///
-  /// @param directory the directory for the library and the file with the clock's offset
+  /// Compiles the library into `directory`, which also holds its control file.
   public static ClockJumps prepare(Path compiler, Path directory) throws IOException {
     ClockJumps jumps =
         new ClockJumps(
@@ -32,17 +30,20 @@ public final class ClockJumps {
     return jumps;
   }
 
-  /// The environment variables with which the process must be started. It must use the system's C
-  /// library.
+  /// Returns the environment to start the process with. The process must be dynamically linked
+  /// against libc.
   Map<String, String> environment() {
     return Map.of("LD_PRELOAD", library.toString(), "CLOCK_JUMP", controlFile.toString());
   }
 
-  /// Sets the member's clock ahead of the real time by `ahead`, or behind it if that is negative.
+  /// Sets the member's clock to real time plus `ahead`, which may be negative.
   public void jumpTo(Duration ahead) throws IOException {
     ByteBuffer bytes = ByteBuffer.allocate(Long.BYTES).order(ByteOrder.nativeOrder());
     try (RandomAccessFile file = new RandomAccessFile(controlFile.toFile(), "rw")) {
-      file.write(bytes.putLong(ahead.toNanos()).array()); // the process has mapped this file
+      file.write(
+          bytes
+              .putLong(ahead.toNanos())
+              .array()); // Write in place: the process has mapped this file.
     }
   }
 }

@@ -10,8 +10,8 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// Listens at the address that a member advertises, as long as the member's process runs. So
-/// connections to a dead member are refused, as the kernel would refuse them without this proxy.
+/// Listens on a member's advertised peer port only while the member is running, so that connections
+/// to a dead member are refused just as they would be without the proxy.
 final class PeerListener implements AutoCloseable {
   private static final int BACKLOG = 128;
   private static final int POLL_MILLIS = 5;
@@ -19,17 +19,17 @@ final class PeerListener implements AutoCloseable {
   private final int port;
   private final BooleanSupplier isRunning;
   private final Consumer<Socket> handler;
-  private @Nullable ServerSocket serverSocket; // while the process runs
+  private @Nullable ServerSocket serverSocket; // Null while the member is down.
   private boolean isClosed;
 
-  /// Starts to follow the member's process.
+  /// Starts monitoring the member.
   ///
-  /// @param callers receives every connection, in a thread of its own
+  /// @param handler called for each accepted connection, on a new thread
   PeerListener(int port, BooleanSupplier isRunning, Consumer<Socket> handler) {
     this.port = port;
     this.isRunning = isRunning;
     this.handler = handler;
-    Thread.ofVirtual().name("front-" + port).start(this::monitor);
+    Thread.ofVirtual().name("peer-listener-" + port).start(this::monitor);
   }
 
   int port() {
@@ -55,7 +55,7 @@ final class PeerListener implements AutoCloseable {
     if (shouldListen && serverSocket == null) {
       ServerSocket opened = new ServerSocket(port, BACKLOG, InetAddress.getLoopbackAddress());
       serverSocket = opened;
-      Thread.ofVirtual().name("front-accept").start(() -> accept(opened));
+      Thread.ofVirtual().name("peer-listener-accept").start(() -> accept(opened));
     } else if (!shouldListen && serverSocket != null) {
       serverSocket.close();
       serverSocket = null;
@@ -67,7 +67,7 @@ final class PeerListener implements AutoCloseable {
     try {
       while (true) {
         Socket connection = from.accept();
-        Thread.ofVirtual().name("front-connection").start(() -> handler.accept(connection));
+        Thread.ofVirtual().name("peer-listener-connection").start(() -> handler.accept(connection));
       }
     } catch (IOException e) {
       if (!from.isClosed()) {

@@ -17,26 +17,25 @@ import java.util.OptionalLong;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/// The network between the members of a cluster, with faults that a test controls. A proxy listens
-/// in front of each running member, and the member advertises the proxy's address. The proxy finds
-/// out which member has opened a connection by asking Linux which process owns the other end.
+/// A fault-injecting network between the members of a cluster. Each member advertises the address
+/// of a proxy, which identifies the connecting member by asking Linux which process owns the other
+/// socket.
 ///
-/// Each ordered pair of members has a link. It carries everything that the first member sends to
-/// the second, whichever of them has opened the connection. So one direction can be cut while the
-/// other stays open.
+/// Each ordered pair of members has a link that carries all data from the first to the second, no
+/// matter which of them opened the connection. This allows asymmetric partitions.
 public final class PeerNetwork implements AutoCloseable {
   private final List<PeerListener> listeners = new ArrayList<>();
   private final Map<Route, Link> links = new HashMap<>();
 
-  /// The connections from one member to another.
+  /// The connections that each member has opened to each other member.
   private final Map<Route, Relay> relays = new HashMap<>();
 
   private final Supplier<List<OptionalLong>> processes;
 
-  /// Creates the network.
+  /// Starts a proxy for each member.
   ///
-  /// @param members the addresses on which the members listen
-  /// @param processes returns the process that each member runs now
+  /// @param members the addresses that the members listen on
+  /// @param processes supplies each member's current process ID, if it is running
   PeerNetwork(List<InetSocketAddress> members, Supplier<List<OptionalLong>> processes)
       throws IOException {
     this.processes = processes;
@@ -62,32 +61,32 @@ public final class PeerNetwork implements AutoCloseable {
     }
   }
 
-  /// The port at which the other members reach this one.
+  /// The proxy port that the member advertises.
   int port(int member) {
     return listeners.get(member).port();
   }
 
-  /// Holds back everything that is sent on this route.
+  /// Blocks all traffic on the route until [#heal] is called.
   public void cut(Route route) {
     link(route).block();
   }
 
-  /// Delays everything that is sent on this route.
+  /// Adds latency to all traffic on the route.
   public void delay(Route route, Duration delay) {
     link(route).delay(delay);
   }
 
-  /// Breaks the connections that the first member of the route has opened to the second.
+  /// Resets the connections that the route's source has opened to its destination.
   public void reset(Route route) {
     relay(route).reset();
   }
 
-  /// Breaks all connections.
+  /// Resets all connections.
   public void resetAll() {
     relays.values().forEach(Relay::reset);
   }
 
-  /// Ends all cuts and delays. Everything that was held back is delivered.
+  /// Removes all partitions and delays, and delivers any buffered data.
   public void heal() {
     links.values().forEach(Link::heal);
   }
@@ -116,10 +115,11 @@ public final class PeerNetwork implements AutoCloseable {
       if (owner.isPresent()) {
         relay(new Route(running.indexOf(owner), member)).connect(accepted);
       } else {
-        accepted.close(); // the caller has closed the connection, or has ended
+        accepted.close(); // The peer has already disconnected or exited.
       }
     } catch (IOException e) {
-      throw new UncheckedIOException("cannot find out who has connected to member " + member, e);
+      throw new UncheckedIOException(
+          "cannot identify the peer that connected to member " + member, e);
     }
   }
 
@@ -127,6 +127,6 @@ public final class PeerNetwork implements AutoCloseable {
   public void close() {
     listeners.forEach(PeerListener::close);
     relays.values().forEach(Relay::close);
-    heal(); // wakes the waiting threads, which then find their sockets closed
+    heal(); // Wakes blocked threads, which then find their sockets closed.
   }
 }

@@ -7,14 +7,13 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/// Faults that are caused inside the process of one member, by libraries loaded into it. The server
-/// itself contains no code for them, but must use the system's C library.
+/// Faults injected into one member's process by preloaded libraries. The server needs no test
+/// hooks, but must be dynamically linked against libc.
 public record ProcessFaults(SyncFaults syncs, PowerFailure power, ClockJumps clock) {
   /// Compiles the libraries.
   ///
-  /// @param compiler a C compiler
-  /// @param directory the directory for the libraries and their files
-  /// @param root the directory that contains all files of the member
+  /// @param directory where to put the libraries and their control files
+  /// @param root the directory that contains the member's data
   static ProcessFaults prepare(Path compiler, Path directory, Path root) throws IOException {
     return new ProcessFaults(
         SyncFaults.prepare(compiler, directory),
@@ -22,11 +21,10 @@ public record ProcessFaults(SyncFaults syncs, PowerFailure power, ClockJumps clo
         ClockJumps.prepare(compiler, directory));
   }
 
-  /// The environment variables with which the process must be started.
+  /// Returns the environment to start the process with.
   Map<String, String> environment() throws IOException {
     Map<String, String> environment = new HashMap<>();
-    // `LD_PRELOAD` lists all libraries. If two of them replace the same function, the first one
-    // calls the second.
+    // Libraries that intercept the same function are chained in LD_PRELOAD order.
     for (Map<String, String> one :
         List.of(power.environment(), syncs.environment(), clock.environment())) {
       one.forEach(

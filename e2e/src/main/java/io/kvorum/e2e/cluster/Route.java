@@ -1,6 +1,6 @@
 package io.kvorum.e2e.cluster;
 
-/// The direction from one member to another. Members are counted from 0.
+/// One direction between two members, which are identified by their zero-based indexes.
 public record Route(int from, int to) {
   /// The opposite direction.
   public Route reverse() {

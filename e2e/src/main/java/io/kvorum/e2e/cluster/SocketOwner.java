@@ -9,9 +9,8 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.stream.Stream;
 
-/// Finds the process at the other end of a connection on this machine. `/proc/net/tcp` gives the
-/// inode of the socket for its two ports, and the list of a process's open files shows whether it
-/// has that inode.
+/// Finds the process that owns a local TCP socket. `/proc/net/tcp` maps the port pair to an inode,
+/// and `/proc/PID/fd` shows which process has that inode open.
 final class SocketOwner {
   private static final Path NETWORK = Path.of("/proc/self/net");
   private static final List<String> TABLES = List.of("tcp", "tcp6");
@@ -21,8 +20,8 @@ final class SocketOwner {
 
   private SocketOwner() {}
 
-  /// Returns the one of `processes` that has the socket from `localPort` to `remotePort` open.
-  /// Returns nothing if none of them has, for example because it has just closed it.
+  /// Returns which of `processes` owns the socket from `localPort` to `remotePort`, or empty if
+  /// none does, for example because it was just closed.
   static OptionalLong of(int localPort, int remotePort, long... processes) throws IOException {
     Optional<String> inode = inode(localPort, remotePort);
     if (inode.isPresent()) {
@@ -57,7 +56,7 @@ final class SocketOwner {
     try (Stream<Path> files = Files.list(Path.of("/proc", Long.toString(process), "fd"))) {
       return files.anyMatch(file -> linksTo(file, socket));
     } catch (IOException | UncheckedIOException _) {
-      return false; // the process has ended
+      return false; // The process has exited.
     }
   }
 
@@ -65,7 +64,7 @@ final class SocketOwner {
     try {
       return Files.readSymbolicLink(file).equals(socket);
     } catch (IOException _) {
-      return false; // the file has just been closed
+      return false; // The descriptor was just closed.
     }
   }
 }

@@ -7,8 +7,8 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
 
-/// Makes the disk of one member slow or broken. A library loaded into its process (`syncfault.c`)
-/// replaces the system's functions that sync files.
+/// Simulates a slow or failing disk for one member. The preloaded library `syncfault.c` intercepts
+/// `fsync` and `fdatasync`.
 public final class SyncFaults {
   private final Path library;
   private final Path controlFile;
@@ -18,21 +18,19 @@ public final class SyncFaults {
     this.controlFile = controlFile;
   }
 
-  /// Compiles the library with the C compiler `compiler`.
-  ///
-  /// @param directory the directory for the library, and for the file that tells it what to do
+  /// Compiles the library into `directory`, which also holds its control file.
   public static SyncFaults prepare(Path compiler, Path directory) throws IOException {
     return new SyncFaults(
         CLibrary.compile(compiler, "syncfault", directory), directory.resolve("sync-fault"));
   }
 
-  /// The environment variables with which the process must be started. It must use the system's C
-  /// library.
+  /// Returns the environment to start the process with. The process must be dynamically linked
+  /// against libc.
   Map<String, String> environment() {
     return Map.of("LD_PRELOAD", library.toString(), "SYNC_FAULT", controlFile.toString());
   }
 
-  /// Makes every sync take longer by `delay`.
+  /// Adds `delay` to every sync.
   public void delay(Duration delay) throws IOException {
     Files.writeString(controlFile, "delay " + delay.toMillis());
   }
@@ -42,7 +40,7 @@ public final class SyncFaults {
     Files.writeString(controlFile, "fail");
   }
 
-  /// Ends the fault, including the delay of syncs that are in progress.
+  /// Clears the fault, and releases any syncs that are being delayed.
   public void heal() throws IOException {
     Files.deleteIfExists(controlFile);
   }

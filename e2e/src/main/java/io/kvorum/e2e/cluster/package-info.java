@@ -1,7 +1,7 @@
-/// Clusters of real processes on this machine, whose members talk through a network with faults
-/// that a test controls (decision 11).
+/// The cluster harness: local server processes, with optional network, disk and clock fault
+/// injection (decision 11).
 ///
-/// Start reading at [io.kvorum.e2e.cluster.Cluster].
+/// Start with [io.kvorum.e2e.cluster.Cluster].
 @NullMarked
 package io.kvorum.e2e.cluster;
 

@@ -2,9 +2,9 @@ package io.kvorum.e2e.history;
 
 import java.util.Optional;
 
-/// The change of one key in one revision.
+/// A put or delete of one key.
 ///
-/// @param value empty if the key was deleted
+/// @param value empty for a delete
 public record Change(String key, Optional<String> value) {
   public static Change put(String key, String value) {
     return new Change(key, Optional.of(value));

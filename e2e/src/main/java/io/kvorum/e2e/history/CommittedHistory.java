@@ -4,8 +4,8 @@ import java.util.List;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 
-/// All revisions that a cluster has had, as they are read back after a test. They give the order in
-/// which the changes took effect.
+/// Every revision that a cluster committed, read back after a test. It defines the order in which
+/// changes took effect.
 public final class CommittedHistory {
   private final NavigableMap<Long, List<Change>> revisions = new TreeMap<>();
 
@@ -23,13 +23,13 @@ public final class CommittedHistory {
     return revisions.getOrDefault(revision, List.of());
   }
 
-  /// Shows the keys as they were at one revision after the other. It can only go forward.
+  /// Reconstructs the key space at successive revisions.
   final class Replay {
     private final NavigableMap<String, ObservedKeyValue> keys = new TreeMap<>();
     private long revision;
 
-    /// Moves on to the revision `wanted`, which must not be lower than the last one, and returns
-    /// the keys at that revision.
+    /// Advances to revision `wanted`, which must not decrease between calls, and returns the key
+    /// space at that revision.
     NavigableMap<String, ObservedKeyValue> to(long wanted) {
       for (var next : revisions.subMap(revision, false, wanted, true).entrySet()) {
         next.getValue().forEach(change -> apply(next.getKey(), change));

@@ -17,17 +17,16 @@ import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/// Checks whether a recorded history is linearizable.
+/// Checks that a recorded history is linearizable.
 ///
-/// No search for a possible order is needed, because the revisions give the order: each response
-/// names the revision at which it was given, and each revision is one change. So every answer is
-/// compared with the state at its revision, and the order of the revisions with the times of the
-/// operations. The check takes as long as sorting the operations.
+/// Unlike a general linearizability checker, this one does not search for a valid order, because
+/// revisions already define it. It compares each response with the state at the revision in its
+/// header, and the revision order with the real-time order of the operations, in O(n log n) time.
 public final class HistoryCheck {
   private final CommittedHistory committed;
   private final List<String> violations = new ArrayList<>();
 
-  /// The operation that made each revision.
+  /// The operation that created each revision.
   private final NavigableMap<Long, Operation> writers = new TreeMap<>();
 
   private final Map<String, LeaseRecord> leaseOfKey = new HashMap<>();
@@ -37,14 +36,13 @@ public final class HistoryCheck {
     leases.forEach(lease -> lease.keys.forEach(key -> leaseOfKey.put(key, lease)));
   }
 
-  /// Returns everything that a correct cluster could not have answered. The list is empty if
-  /// nothing is wrong.
+  /// Returns a description of each violation; empty if the history is linearizable.
   public static List<String> violations(List<Operation> history, CommittedHistory committed) {
     return violations(history, committed, List.of());
   }
 
-  /// Like [#violations(List, Committed)], for a history in which leases have ended and so deleted
-  /// keys. [LeaseCheck] judges whether they were right to end.
+  /// Like [#violations(List, CommittedHistory)], but allows deletions caused by lease expiry or
+  /// revocation. [LeaseCheck] verifies their timing.
   public static List<String> violations(
       List<Operation> history, CommittedHistory committed, List<LeaseRecord> leases) {
     HistoryCheck check = new HistoryCheck(committed, leases);
@@ -55,7 +53,7 @@ public final class HistoryCheck {
     return check.violations;
   }
 
-  @SuppressWarnings("AnnotateFormatMethod") // the annotation would need another dependency
+  @SuppressWarnings("AnnotateFormatMethod") // The annotation would add a dependency.
   private void fail(String format, Object... details) {
     violations.add(format.formatted(details));
   }
@@ -70,8 +68,8 @@ public final class HistoryCheck {
     }
   }
 
-  /// An acknowledged write must be in exactly one revision, a refused write in none, and a write
-  /// with unknown outcome in at most one. There must be no other changes.
+  /// An acknowledged write must appear in exactly one revision, a rejected write in none, and a
+  /// write with an unknown outcome in at most one. No other changes may exist.
   private void checkWrites(List<Operation> history) {
     Map<String, List<Long>> revisionsOfValue = new HashMap<>();
     committed
@@ -104,17 +102,17 @@ public final class HistoryCheck {
       case Done(var revision, var succeeded, _) -> {
         List<Long> expected = succeeded ? List.of(revision) : List.of();
         if (!found.equals(expected)) {
-          fail("lost or repeated: %s is in revisions %s", operation, found);
+          fail("lost or duplicated: %s is in revisions %s", operation, found);
         }
       }
       case Outcome.Rejected() -> {
         if (!found.isEmpty()) {
-          fail("not refused: %s was refused, but is in revisions %s", operation, found);
+          fail("applied despite rejection: %s is in revisions %s", operation, found);
         }
       }
       case Outcome.Unknown() -> {
         if (found.size() > 1) {
-          fail("lost or repeated: %s is in revisions %s", operation, found);
+          fail("lost or duplicated: %s is in revisions %s", operation, found);
         }
       }
     }
@@ -134,10 +132,9 @@ public final class HistoryCheck {
     }
   }
 
-  /// Assigns deletions with unknown outcome to revisions. A deletion has no value that identifies
-  /// it, so it may have made any revision that deletes its key and belongs to no other operation.
-  /// The earliest operation gets the earliest revision: if any assignment agrees with the times,
-  /// this one does.
+  /// Matches deletes with unknown outcomes to revisions. A delete has no unique value, so it could
+  /// account for any unclaimed revision that deletes its key. Greedily giving the earliest revision
+  /// to the earliest operation is consistent with real time if any assignment is.
   private void matchUnknownDeletes(List<Operation> history) {
     Map<String, List<Operation>> open = new HashMap<>();
     history.stream()
@@ -165,7 +162,7 @@ public final class HistoryCheck {
             });
   }
 
-  /// Whether the changes are deletions of keys that all belong to one lease.
+  /// Whether the changes only delete keys attached to a single lease.
   private boolean isLeaseDeletion(List<Change> changes) {
     LeaseRecord lease = leaseOfKey.get(changes.getFirst().key());
     return lease != null
@@ -173,7 +170,7 @@ public final class HistoryCheck {
             .allMatch(change -> change.value().isEmpty() && leaseOfKey.get(change.key()) == lease);
   }
 
-  /// If one operation returned before another began, it must come first in the order of revisions.
+  /// If one operation returned before another was invoked, their revisions must be in that order.
   private void checkRealTimeOrder(List<Operation> history) {
     List<Operation> done =
         history.stream().filter(operation -> operation.outcome() instanceof Done).toList();
@@ -214,13 +211,13 @@ public final class HistoryCheck {
     for (Operation operation : done) {
       var seen = latestInvocation.floorEntry(revisionOf(operation));
       if (seen != null && seen.getValue() > operation.returnedNanos()) {
-        fail("too new: %s shows a write that began after it had returned", operation);
+        fail("too new: %s observed a write that was invoked after it returned", operation);
       }
     }
   }
 
-  /// Every answer must agree with the state at its revision. Every change must have been allowed by
-  /// the state before it, even if its client never got the answer.
+  /// Every response must match the state at its revision, and every write's precondition must have
+  /// held, even if the client never received the response.
   private void checkResponses(List<Operation> history) {
     CommittedHistory.Replay replay = committed.new Replay();
     history.stream()
@@ -266,7 +263,7 @@ public final class HistoryCheck {
     }
   }
 
-  /// The revision whose state determines the answer. For a change, this is the revision before it.
+  /// The revision whose state determines the response. For a write, that is the preceding revision.
   private static long stateRevision(Operation operation) {
     if (operation.request() instanceof HistoricalRange(_, _, var revision)) {
       return revision;

@@ -6,17 +6,15 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 
-/// Checks that a lease lived as long as the cluster had promised, and not much longer (spec/raft.md
-/// §6.2).
+/// Checks that a lease lasted at least as long as the cluster promised, and not much longer
+/// (spec/raft.md §6.2).
 public final class LeaseCheck {
   private LeaseCheck() {}
 
-  /// Returns everything that a correct cluster could not have done. The list is empty if nothing is
-  /// wrong.
+  /// Returns a description of each violation, if any.
   ///
-  /// @param graceNanos by how much a lease may outlive its TTL: the sum of the time to elect a
-  ///   leader, the interval at which remaining TTLs are written to the log, and the interval at
-  ///   which deadlines are checked
+  /// @param graceNanos how long a lease may outlive its TTL: the sum of the election time, the
+  ///   lease checkpoint interval and the expiry check interval
   public static List<String> violations(
       LeaseRecord lease, CommittedHistory committed, long graceNanos) {
     List<String> violations = new ArrayList<>();
@@ -45,8 +43,8 @@ public final class LeaseCheck {
     return violations;
   }
 
-  /// Checks only that the keys of a lease were deleted completely and in one revision, and ignores
-  /// the time.
+  /// Checks only that the lease's keys were deleted atomically, in a single revision. Ignores
+  /// timing.
   public static List<String> atomicityViolations(LeaseRecord lease, CommittedHistory committed) {
     Set<Long> revisions = new TreeSet<>();
     Set<String> written = new TreeSet<>();

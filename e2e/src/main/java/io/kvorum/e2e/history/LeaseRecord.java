@@ -4,8 +4,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
 
-/// The life of one lease, as its owner and a watcher of its keys saw it. All times are from the
-/// clock that all clients share.
+/// The history of one lease, as observed by its owner and by a watcher of its keys. All timestamps
+/// come from a clock shared by all clients.
 public final class LeaseRecord {
   /// An acknowledged grant or keep-alive.
   record Renewal(long invokedNanos, long returnedNanos) {}
@@ -18,29 +18,29 @@ public final class LeaseRecord {
   OptionalLong aliveNanos = OptionalLong.empty();
   boolean isRevoked;
 
-  /// Begins the record.
+  /// Creates an empty record.
   ///
-  /// @param keys the keys attached to the lease; they are never written again
+  /// @param keys the keys attached to the lease, which must never be overwritten
   public LeaseRecord(long id, long ttlNanos, List<String> keys) {
     this.id = id;
     this.ttlNanos = ttlNanos;
     this.keys = List.copyOf(keys);
   }
 
-  /// Records that the grant or a keep-alive was acknowledged.
+  /// Records an acknowledged grant or keep-alive.
   public LeaseRecord renewed(long invokedNanos, long returnedNanos) {
     renewals.add(new Renewal(invokedNanos, returnedNanos));
     return this;
   }
 
-  /// Records that the owner has revoked the lease.
+  /// Records that the owner revoked the lease.
   public LeaseRecord revoked() {
     isRevoked = true;
     return this;
   }
 
-  /// Records a sign that the lease has ended: a keep-alive did not find it, or one of its keys was
-  /// deleted. The earliest sign counts.
+  /// Records evidence that the lease is gone: a keep-alive did not find it, or one of its keys was
+  /// deleted. The earliest observation wins.
   public LeaseRecord goneAt(long nanos) {
     goneNanos = OptionalLong.of(Math.min(nanos, goneNanos.orElse(nanos)));
     return this;
@@ -50,8 +50,8 @@ public final class LeaseRecord {
     return keys;
   }
 
-  /// Records the last sign that the lease was alive: a read that began at this time still found one
-  /// of its keys.
+  /// Records the latest evidence that the lease existed: a read invoked at this time found one of
+  /// its keys.
   public LeaseRecord aliveAt(long nanos) {
     aliveNanos = OptionalLong.of(nanos);
     return this;

@@ -1,5 +1,5 @@
 package io.kvorum.e2e.history;
 
-/// A key with its value and revisions, as a response shows it.
+/// A key-value as returned in a response.
 public record ObservedKeyValue(
     String key, String value, long createRevision, long modRevision, long version) {}

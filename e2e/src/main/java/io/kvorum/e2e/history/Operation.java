@@ -1,12 +1,12 @@
 package io.kvorum.e2e.history;
 
-/// One request of one client, and its outcome.
+/// A client request and its outcome.
 ///
-/// @param invokedNanos a time before the request was sent, on the clock that all clients share
-/// @param returnedNanos a time after the answer came; has no meaning if the outcome is unknown
+/// @param invokedNanos taken before the request was sent, from a clock shared by all clients
+/// @param returnedNanos taken after the response arrived; meaningless if the outcome is unknown
 public record Operation(
     String client, long invokedNanos, long returnedNanos, Request request, Outcome outcome) {
-  /// The same request with another outcome.
+  /// Returns a copy with a different outcome.
   Operation with(Outcome other) {
     return new Operation(client, invokedNanos, returnedNanos, request, other);
   }

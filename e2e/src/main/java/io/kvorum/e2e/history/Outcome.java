@@ -2,14 +2,13 @@ package io.kvorum.e2e.history;
 
 import java.util.List;
 
-/// The result of a request, as far as its client knows it.
+/// The result of a request, from the client's point of view.
 public sealed interface Outcome {
-  /// The request was answered.
+  /// The server responded.
   ///
-  /// @param revision the revision in the header of the response
-  /// @param succeeded whether a write changed anything: a delete found its key, or a comparison
-  ///   held
-  /// @param pairs the pairs that a range returned, in order
+  /// @param revision the revision in the response header
+  /// @param succeeded whether a write took effect: a delete found its key, or a comparison was true
+  /// @param keyValues the result of a range request, in order
   record Done(long revision, boolean succeeded, List<ObservedKeyValue> keyValues)
       implements Outcome {
     public Done {
@@ -25,10 +24,9 @@ public sealed interface Outcome {
     }
   }
 
-  /// The request failed with an error which says that it had no effect.
+  /// The request failed with an error that guarantees it had no effect.
   record Rejected() implements Outcome {}
 
-  /// The request failed, for example with a timeout or a broken connection, and may have had an
-  /// effect.
+  /// The request failed but may have taken effect, as after a timeout or a lost connection.
   record Unknown() implements Outcome {}
 }

@@ -2,12 +2,12 @@ package io.kvorum.e2e.history;
 
 import java.util.List;
 
-/// A request of a client. Every written value is unique in a history, so a value identifies the
-/// write that made it.
+/// A client request. Written values are unique within a history, so each value identifies its
+/// write.
 public sealed interface Request {
-  /// A request that may change keys.
+  /// A request that may modify keys.
   sealed interface Write extends Request {
-    /// The changes that it makes if it succeeds. All of them are made in one revision.
+    /// The changes that it applies, in a single revision, if it succeeds.
     List<Change> changes();
   }
 
@@ -25,7 +25,7 @@ public sealed interface Request {
     }
   }
 
-  /// A transaction without conditions that puts one value under each of several keys.
+  /// An unconditional transaction that puts several keys.
   record PutAll(List<Change> changes) implements Write {
     public PutAll {
       changes = List.copyOf(changes);
@@ -35,8 +35,8 @@ public sealed interface Request {
     }
   }
 
-  /// A transaction that puts a value if the key was last modified at this revision. Revision 0
-  /// means that the key must not exist.
+  /// A transaction that puts a value if the key's mod revision matches. Revision 0 requires that
+  /// the key not exist.
   record CompareAndPut(String key, long expectedModRevision, String value) implements Write {
     @Override
     public List<Change> changes() {
@@ -44,16 +44,16 @@ public sealed interface Request {
     }
   }
 
-  /// Reads every key in `[from, to)`.
+  /// Reads the keys in `[from, to)`.
   ///
-  /// @param isSerializable whether the answer may be out of date
+  /// @param isSerializable whether the response may be stale
   record Range(String from, String to, boolean isSerializable) implements Request {
     public static Range ofKey(String key) {
       return new Range(key, key + "\0", false);
     }
   }
 
-  /// Reads every key in `[from, to)` as it was at a revision that is not compacted. The header of
-  /// the answer still names the newest revision.
+  /// Reads the keys in `[from, to)` at a past, uncompacted revision. The response header still
+  /// carries the current revision.
   record HistoricalRange(String from, String to, long revision) implements Request {}
 }

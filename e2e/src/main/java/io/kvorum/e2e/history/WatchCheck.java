@@ -5,9 +5,9 @@ import io.kvorum.e2e.history.WatchRecord.Response;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Checks the events that a watcher received. They must be exactly the changes of its keys, each
-/// one once, in order, and all changes of a revision in one response. After a progress notice, no
-/// event of its revision or an earlier one may follow.
+/// Checks that a watcher received every change to its keys exactly once and in order, with all
+/// changes of a revision in one response. No event may follow a progress notification for the same
+/// or a later revision.
 public final class WatchCheck {
   private final WatchRecord record;
   private final List<String> violations = new ArrayList<>();
@@ -16,9 +16,9 @@ public final class WatchCheck {
     this.record = record;
   }
 
-  /// Returns everything that breaks these rules. The list is empty if nothing is wrong.
+  /// Returns a description of each violation, if any.
   ///
-  /// @param sentRevision the watcher has had enough time to receive all events up to this revision
+  /// @param sentRevision the revision up to which the watcher had time to receive all events
   public static List<String> violations(
       WatchRecord record, CommittedHistory committed, long sentRevision) {
     WatchCheck check = new WatchCheck(record);
@@ -27,13 +27,13 @@ public final class WatchCheck {
     return check.violations;
   }
 
-  @SuppressWarnings("AnnotateFormatMethod") // the annotation would need another dependency
+  @SuppressWarnings("AnnotateFormatMethod") // The annotation would add a dependency.
   private void fail(String format, Object... details) {
     violations.add(format.formatted(details));
   }
 
-  /// Checks the rules that need no history: order, whole revisions, and progress notices. Returns
-  /// all events.
+  /// Checks what can be verified without the history: ordering, atomic revisions and progress
+  /// notifications. Returns all received events.
   private List<Event> checkOrder() {
     List<Event> received = new ArrayList<>();
     long sentTo = record.startRevision - 1;
@@ -44,7 +44,7 @@ public final class WatchCheck {
           long floor = sentTo;
           for (Event event : events) {
             if (event.revision() <= floor) {
-              fail("%s came, but everything up to revision %d had been sent", event, floor);
+              fail("%s arrived, but everything up to revision %d had been sent", event, floor);
             }
             if (event.revision() < sentTo) {
               fail("%s arrived after revision %d", event, sentTo);
@@ -58,7 +58,7 @@ public final class WatchCheck {
     return received;
   }
 
-  /// Checks that the events are exactly the changes of the watched keys, in order.
+  /// Checks that the events match the committed changes to the watched keys.
   private void checkAgainstHistory(
       List<Event> received, CommittedHistory committed, long sentRevision) {
     int next = 0;
@@ -84,7 +84,7 @@ public final class WatchCheck {
     }
   }
 
-  /// The highest revision that a progress notice has named.
+  /// The highest revision in any progress notification.
   private long highestProgress() {
     long highest = 0;
     for (Response response : record.responses) {

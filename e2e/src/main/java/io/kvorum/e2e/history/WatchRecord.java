@@ -3,18 +3,18 @@ package io.kvorum.e2e.history;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Everything that one watcher received. It may have used several streams, and resumed after the
-/// last event it had seen.
+/// Everything that one watcher received, possibly over several streams, each resuming after the
+/// last event seen.
 public final class WatchRecord {
-  /// One response of the watch. Its fragments must have been joined.
+  /// A watch response, with any fragments reassembled.
   sealed interface Response {
     record Events(List<Event> events) implements Response {}
 
-    /// A progress notice: all events up to the revision have been sent.
+    /// A progress notification: all events up to the revision have been sent.
     record Progress(long revision) implements Response {}
   }
 
-  /// One event.
+  /// A change and the revision in which it was committed.
   public record Event(long revision, Change change) {}
 
   final String from;
@@ -22,7 +22,7 @@ public final class WatchRecord {
   final long startRevision;
   final List<Response> responses = new ArrayList<>();
 
-  /// Begins the record of a watch on the keys in `[from, to)`, from a revision on.
+  /// Creates an empty record for a watch on `[from, to)`.
   public WatchRecord(String from, String to, long startRevision) {
     this.from = from;
     this.to = to;

@@ -1,5 +1,5 @@
-/// Checks whether a correct cluster could have given the answers that clients recorded
-/// (spec/raft.md §6.2). The checks are functions of recorded values, and use no network.
+/// Consistency checkers for the histories that clients record (spec/raft.md §6.2). They are pure
+/// functions and do no I/O.
 @NullMarked
 package io.kvorum.e2e.history;
 

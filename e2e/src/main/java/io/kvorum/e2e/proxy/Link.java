@@ -4,27 +4,27 @@ import java.time.Duration;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 
-/// One direction of the network between two places. It can be blocked or delayed.
+/// One direction of a network path, which can be blocked or delayed.
 ///
-/// TCP loses no data: what is sent while the link is blocked arrives after it is healed, as after a
-/// short network failure.
+/// It never drops data: as with TCP during a brief outage, data sent while the link is blocked
+/// arrives once it heals.
 public final class Link {
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition changed = lock.newCondition();
   private boolean isBlocked;
   private long delayNanos;
 
-  /// Holds back all data until the link is healed.
+  /// Blocks all data until the link is healed.
   public void block() {
     change(() -> isBlocked = true);
   }
 
-  /// Delays all data by `delay`.
+  /// Adds `delay` of latency.
   public void delay(Duration delay) {
     change(() -> delayNanos = delay.toNanos());
   }
 
-  /// Ends the blocking and the delay. Data that was held back is delivered.
+  /// Removes the block and the delay, and delivers any buffered data.
   public void heal() {
     change(
         () -> {

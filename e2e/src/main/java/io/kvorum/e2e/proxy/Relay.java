@@ -10,11 +10,11 @@ import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.ConcurrentHashMap;
 
-/// The connections from one place to another. Each consists of two sockets, and the relay copies
-/// the data between them as the links of the two directions allow.
+/// Forwards connections to one target, copying data in each direction as that direction's [Link]
+/// allows.
 ///
-/// Memory is bounded: each direction of a connection holds up to 256 KiB. After that, the sender
-/// has to wait.
+/// Each direction of a connection buffers up to 256 KiB and then applies backpressure to the
+/// sender.
 public final class Relay {
   private static final int CHUNK_BYTES = 8 << 10;
   private static final int CHUNKS = 32;
@@ -31,26 +31,26 @@ public final class Relay {
 
   /// Creates a relay.
   ///
-  /// @param forward the link towards `target`
-  /// @param backward the link back from `target`
+  /// @param forward the link to `target`
+  /// @param backward the link from `target`
   public Relay(InetSocketAddress target, Link forward, Link backward) {
     this.target = target;
     this.forward = forward;
     this.backward = backward;
   }
 
-  /// Breaks all connections with a reset.
+  /// Resets all connections.
   public void reset() {
     sockets.forEach(Relay::abort);
   }
 
-  /// Breaks all connections, including those that are just being made.
+  /// Resets all connections, including any that are being established.
   public void close() {
     isClosed = true;
     reset();
   }
 
-  /// Connects `client` to the target. Breaks the connection if the target cannot be reached.
+  /// Connects `client` to the target, or resets it if the target is unreachable.
   public void connect(Socket client) {
     Thread.ofVirtual()
         .name("proxy-connection")
@@ -87,7 +87,7 @@ public final class Relay {
           inFlight.put(new Chunk(ByteBuffer.wrap(Arrays.copyOf(buffer, read)), System.nanoTime()));
         }
       } catch (IOException _) {
-        abortBoth(from, to); // passes a reset on to the other side
+        abortBoth(from, to); // Propagates the reset to the other side.
       }
       inFlight.put(Chunk.END);
     } catch (InterruptedException _) {
@@ -102,7 +102,7 @@ public final class Relay {
         link.await(chunk.arrivedNanos());
         isBroken = isBroken || !tryWrite(to, chunk);
         if (isBroken) {
-          abortBoth(from, to); // keeps taking chunks, so that the reader is not blocked
+          abortBoth(from, to); // Keep draining, so that the reader does not block.
         }
       }
     } catch (InterruptedException _) {
@@ -120,8 +120,7 @@ public final class Relay {
     }
   }
 
-  /// Called when one direction has ended or is broken. Closes both sockets if the other direction
-  /// has ended, too.
+  /// Propagates end-of-stream, and closes both sockets once both directions are done.
   private void halfClose(Socket from, Socket to) {
     try {
       to.shutdownOutput();
@@ -136,7 +135,7 @@ public final class Relay {
     }
   }
 
-  /// Resets both sockets, which also wakes the threads that read or write them.
+  /// Resets both sockets, which also unblocks the threads that use them.
   private void abortBoth(Socket one, Socket other) {
     sockets.remove(one);
     sockets.remove(other);
@@ -144,13 +143,13 @@ public final class Relay {
     abort(other);
   }
 
-  /// Closes a socket with a reset instead of an orderly end.
+  /// Closes a socket with RST instead of FIN.
   static void abort(Socket socket) {
     try {
       socket.setSoLinger(true, 0);
       socket.close();
     } catch (IOException _) {
-      return; // the socket is already closed
+      return; // Already closed.
     }
   }
 }

@@ -8,14 +8,14 @@ import java.net.ServerSocket;
 import java.net.Socket;
 import java.time.Duration;
 
-/// A proxy between two processes on this machine, with faults that a test controls: it can block or
-/// delay either direction, reset connections, and refuse new ones.
+/// A fault-injecting TCP proxy on the loopback interface. It can block or delay either direction,
+/// reset connections, and refuse new ones.
 public final class TcpProxy implements AutoCloseable {
   /// The direction in which data flows.
   public enum Direction {
-    /// From the process that connected to the proxy to the one behind it.
+    /// From the client to the target.
     FORWARD,
-    /// From the process behind the proxy to the one that connected.
+    /// From the target to the client.
     BACKWARD
   }
 
@@ -32,7 +32,7 @@ public final class TcpProxy implements AutoCloseable {
     this.relay = new Relay(target, forward, backward);
   }
 
-  /// Listens on a free port of 127.0.0.1 for connections to `target`.
+  /// Starts a proxy to `target` on a free loopback port.
   public static TcpProxy to(InetSocketAddress target) throws IOException {
     TcpProxy proxy =
         new TcpProxy(new ServerSocket(0, 128, InetAddress.getLoopbackAddress()), target);
@@ -44,27 +44,27 @@ public final class TcpProxy implements AutoCloseable {
     return serverSocket.getLocalPort();
   }
 
-  /// Holds back all data in this direction, on present and new connections.
+  /// Blocks one direction of all current and future connections.
   public void block(Direction direction) {
     link(direction).block();
   }
 
-  /// Delays all data in this direction.
+  /// Adds latency in one direction.
   public void delay(Direction direction, Duration delay) {
     link(direction).delay(delay);
   }
 
-  /// Breaks all connections with a reset.
+  /// Resets all connections.
   public void reset() {
     relay.reset();
   }
 
-  /// Closes new connections at once.
+  /// Resets new connections as soon as they are accepted.
   public void refuse() {
     isRefusing = true;
   }
 
-  /// Ends all faults. Data that was held back is delivered.
+  /// Clears all faults, and delivers any buffered data.
   public void heal() {
     isRefusing = false;
     for (Direction direction : Direction.values()) {
@@ -87,7 +87,7 @@ public final class TcpProxy implements AutoCloseable {
       throw new UncheckedIOException(e);
     }
     relay.close();
-    heal(); // wakes the waiting threads, which then find their sockets closed
+    heal(); // Wakes blocked threads, which then find their sockets closed.
   }
 
   private void accept() {
@@ -102,8 +102,7 @@ public final class TcpProxy implements AutoCloseable {
       }
     } catch (IOException e) {
       if (!serverSocket.isClosed()) {
-        throw new UncheckedIOException(
-            "the proxy before " + target + " cannot accept connections", e);
+        throw new UncheckedIOException("the proxy to " + target + " cannot accept connections", e);
       }
     }
   }

@@ -1,4 +1,4 @@
-/// A network between real processes, with faults that a test controls.
+/// TCP proxies that inject network faults between real processes.
 @NullMarked
 package io.kvorum.e2e.proxy;
 
