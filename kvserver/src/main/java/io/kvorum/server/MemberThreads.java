@@ -1,9 +1,9 @@
 package io.kvorum.server;
 
 import io.kvorum.server.admission.FairExecutor;
-import io.kvorum.server.grpc.call.ReadBudget;
-import io.kvorum.server.grpc.range.ReadThreads;
-import io.kvorum.server.transport.NettyEventLoops;
+import io.kvorum.server.admission.ReadBudget;
+import io.kvorum.server.kv.ReadThreads;
+import io.kvorum.server.net.NettyEventLoops;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;

@@ -8,7 +8,7 @@ import io.kvorum.raft.SnapshotMarker;
 import io.kvorum.raft.node.RaftListener;
 import io.kvorum.raft.node.RaftStatus;
 import io.kvorum.replica.membership.LeadershipMoves;
-import io.kvorum.server.observe.ServerMetrics;
+import io.kvorum.server.metrics.ServerMetrics;
 import java.time.Duration;
 import java.util.List;
 import org.slf4j.Logger;

@@ -2,7 +2,7 @@ package io.kvorum.server;
 
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.replica.maintenance.PeerHashes;
-import io.kvorum.server.cluster.RemoteCluster;
+import io.kvorum.server.bootstrap.RemoteCluster;
 import io.kvorum.server.config.MemberConfig;
 import io.kvorum.server.logging.StartupWait;
 import java.util.List;

@@ -7,8 +7,8 @@ import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import io.kvorum.mvcc.MvccStore;
-import io.kvorum.server.grpc.MaintenanceService;
-import io.kvorum.server.grpc.call.AccessControl;
+import io.kvorum.server.maintenance.MaintenanceService;
+import io.kvorum.server.rpc.AccessControl;
 import org.junit.jupiter.api.Test;
 
 /// Checks the rules of spec/code.md §1, 2.3, 2.5 and 2.7 that class files can show.

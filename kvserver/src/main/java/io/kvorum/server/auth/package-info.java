@@ -1,4 +1,5 @@
-/// Authentication and authorization of gRPC calls.
+/// The Auth service: manages users and roles, and issues tokens (decision 28). Start at
+/// [AuthService]. Calls to all services are authorized by `AccessControl` in the `rpc` package.
 @NullMarked
 package io.kvorum.server.auth;
 

@@ -2,7 +2,7 @@ package io.kvorum.server.gateway;
 
 import io.grpc.Metadata;
 import io.grpc.StatusException;
-import io.kvorum.server.transport.RequestHead;
+import io.kvorum.server.net.RequestHead;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.regex.Matcher;

@@ -4,8 +4,8 @@ import com.fasterxml.jackson.core.io.JsonStringEncoder;
 import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import io.grpc.StatusException;
-import io.kvorum.server.transport.HttpAnswer;
-import io.kvorum.server.transport.HttpAnswer.Header;
+import io.kvorum.server.net.HttpAnswer;
+import io.kvorum.server.net.HttpAnswer.Header;
 import java.util.List;
 
 /// Tells clients in JSON why a call has failed (spec/api.md §6).

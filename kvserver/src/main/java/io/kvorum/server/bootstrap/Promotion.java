@@ -1,0 +1,70 @@
+package io.kvorum.server.bootstrap;
+
+import io.kvorum.client.Client;
+import io.kvorum.client.ClientException;
+import io.kvorum.raft.membership.MemberId;
+import io.kvorum.server.config.MemberConfig.Discovery;
+import java.time.Duration;
+import java.util.concurrent.CompletionException;
+import java.util.function.BooleanSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// Asks the cluster to promote a learner that was started with `--join` to a voter. The leader
+/// refuses until the learner has caught up, so this asks again until it succeeds. It has a thread
+/// of its own, which then ends.
+public final class Promotion implements AutoCloseable {
+  private static final Logger log = LoggerFactory.getLogger(Promotion.class);
+  private static final Duration PAUSE = Duration.ofMillis(500);
+
+  private final Thread thread;
+
+  private Promotion(Thread thread) {
+    this.thread = thread;
+  }
+
+  /// Starts the thread that asks.
+  ///
+  /// @param isLearner whether this member is still a learner, as far as it knows
+  public static Promotion seek(MemberId self, Discovery.Join join, BooleanSupplier isLearner) {
+    return new Promotion(
+        Thread.ofPlatform()
+            .name("promotion")
+            .daemon(true)
+            .start(() -> seekVote(self, join, isLearner)));
+  }
+
+  private static void seekVote(MemberId self, Discovery.Join join, BooleanSupplier isLearner) {
+    try (Client client = ClusterClient.of(join.cluster())) {
+      String last = "";
+      while (isLearner.getAsBoolean()) {
+        try {
+          client.members().promote(self.value()).join();
+          log.atInfo()
+              .addKeyValue("member-id", self)
+              .log("this member has caught up and is now a voter");
+          return;
+        } catch (CompletionException e) {
+          if (!(e.getCause() instanceof ClientException failure)) {
+            throw e;
+          }
+          String reason = String.valueOf(failure.getMessage());
+          if (!reason.equals(last)) {
+            log.atInfo().addKeyValue("reason", reason).log("waiting to be promoted to a voter");
+            last = reason;
+          }
+        }
+        Thread.sleep(PAUSE);
+      }
+    } catch (DiscoveryFailure e) {
+      log.atError().addKeyValue("error", e.getMessage()).log("this member remains a learner");
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  @Override
+  public void close() {
+    thread.interrupt();
+  }
+}

@@ -1,0 +1,209 @@
+package io.kvorum.server.bootstrap;
+
+import io.kvorum.raft.membership.MemberId;
+import io.kvorum.replica.membership.MemberIds;
+import io.kvorum.replica.membership.MemberListJson;
+import io.kvorum.replica.membership.ReachedVersion;
+import io.kvorum.replica.proto.storage.Member;
+import io.kvorum.server.config.InitialCluster;
+import io.kvorum.server.config.MemberConfig.TlsConfig;
+import io.kvorum.server.logging.StartupWait;
+import io.kvorum.server.net.PeerPage;
+import io.kvorum.server.tls.Tls;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletionService;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorCompletionService;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// Asks other members about their cluster over their peer ports. A member without data does so
+/// before it starts (spec/operations.md §5.1).
+public final class RemoteCluster {
+  private static final Logger log = LoggerFactory.getLogger(RemoteCluster.class);
+
+  private static final Duration QUICK = Duration.ofSeconds(1);
+  private static final Duration PATIENT = Duration.ofSeconds(10);
+  private static final Duration HEDGING_DELAY = Duration.ofMillis(250);
+  private static final String MEMBERS = "/members";
+  private static final String VERSION = "/version";
+  private static final String CLUSTER_ID = "x-etcd-cluster-id";
+  private static final String MEMBER_ID = "x-kvorum-member-id";
+
+  private final List<String> peers;
+  private final TlsConfig tls;
+
+  private RemoteCluster(List<String> peers, TlsConfig tls) {
+    this.peers = List.copyOf(peers);
+    this.tls = tls;
+  }
+
+  /// The cluster as one of its members describes it.
+  public record Known(long clusterId, List<Member> members) {
+    public Known {
+      members = List.copyOf(members);
+    }
+
+    /// Returns whether the member has run before. Its client URLs are only known if it has.
+    public boolean hasStarted(MemberId member) {
+      return members.stream()
+          .anyMatch(
+              known -> known.getId() == member.value() && !known.getClientUrlsList().isEmpty());
+    }
+  }
+
+  /// Prepares to ask the members of `cluster`.
+  ///
+  /// @param name the name of the asking member, which does not ask itself
+  /// @param tls the settings for connections between members
+  public static RemoteCluster reachedFrom(String name, InitialCluster cluster, TlsConfig tls) {
+    List<String> peers = new ArrayList<>();
+    cluster
+        .members()
+        .forEach(
+            (member, urls) -> {
+              if (!member.equals(name)) {
+                peers.addAll(MemberIds.texts(urls));
+              }
+            });
+    return new RemoteCluster(peers, tls);
+  }
+
+  /// Prepares to ask these members. The asking member may be one of them, since it does not answer
+  /// yet.
+  ///
+  /// @param tls the settings for connections between members
+  public static RemoteCluster of(List<Member> members, TlsConfig tls) {
+    return new RemoteCluster(
+        members.stream().flatMap(member -> member.getPeerUrlsList().stream()).toList(), tls);
+  }
+
+  /// Returns whether a running cluster knows this member and has seen it run before.
+  public boolean hasStarted(MemberId member) {
+    return ask(QUICK).stream().anyMatch(known -> known.hasStarted(member));
+  }
+
+  /// Returns the URL at which another process already runs as this member. The data directory of
+  /// this process is then a copy. The peers could not tell: to them, the member has merely
+  /// restarted.
+  ///
+  /// @param ownUrls the peer URLs of this member, on which this process does not listen yet
+  /// @param tls the settings for connections between members
+  public static Optional<String> twinOf(
+      MemberId self, long clusterId, List<String> ownUrls, TlsConfig tls) {
+    return firstResponse(
+        ownUrls,
+        tls,
+        url -> Optional.of(url).filter(ignored -> isAnswered(url, self, clusterId, tls)));
+  }
+
+  private static boolean isAnswered(String url, MemberId self, long clusterId, TlsConfig tls) {
+    return PeerPage.get(url, MEMBERS, QUICK, tls)
+        .filter(page -> self.toString().equals(page.headers().get(MEMBER_ID)))
+        .flatMap(RemoteCluster::read)
+        .filter(known -> known.clusterId() == clusterId)
+        .isPresent();
+  }
+
+  /// Asks the peers for the members of the cluster, until one answers.
+  public Optional<Known> ask() {
+    return ask(PATIENT);
+  }
+
+  /// Asks the peers for the version of the cluster, until one answers.
+  public Optional<ReachedVersion> reached() {
+    return first(PATIENT, VERSION, RemoteCluster::readVersion);
+  }
+
+  private Optional<Known> ask(Duration patience) {
+    return first(patience, MEMBERS, RemoteCluster::read);
+  }
+
+  /// Returns the first usable answer that a peer gives at `path`.
+  private <T> Optional<T> first(
+      Duration patience, String path, Function<PeerPage, Optional<T>> read) {
+    return firstResponse(peers, tls, url -> PeerPage.get(url, path, patience, tls).flatMap(read));
+  }
+
+  /// Sends hedged requests and returns the first usable response. The next URL is tried as soon as
+  /// a request fails or [#HEDGING_DELAY] passes, so that a silent peer does not hold up the rest.
+  private static <T> Optional<T> firstResponse(
+      List<String> urls, TlsConfig tls, Function<String, Optional<T>> request) {
+    try {
+      Tls.generateCertificate(tls); // the requests would race to do so, and may be interrupted
+    } catch (IOException e) {
+      log.atWarn().addKeyValue("error", e).log("cannot generate the peer certificate");
+      return Optional.empty();
+    }
+    ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
+    CompletionService<Optional<T>> responses = new ExecutorCompletionService<>(threads);
+    Iterator<String> remaining = urls.iterator();
+    int inFlight = 0;
+    StartupWait wait = StartupWait.begin("a response from " + String.join(" or ", urls));
+    try (wait) {
+      while (remaining.hasNext() || inFlight > 0) {
+        if (remaining.hasNext()) {
+          String url = remaining.next();
+          responses.submit(() -> request.apply(url));
+          inFlight++;
+        }
+        Future<Optional<T>> done = responses.poll(HEDGING_DELAY.toMillis(), TimeUnit.MILLISECONDS);
+        if (done != null) {
+          inFlight--;
+          Optional<T> response = done.get();
+          if (response.isPresent()) {
+            return response;
+          }
+        }
+      }
+    } catch (ExecutionException e) {
+      throw new IllegalStateException("a request to a peer failed unexpectedly", e);
+    } catch (InterruptedException ex) {
+      Thread.currentThread().interrupt();
+    } finally {
+      threads.shutdownNow();
+    }
+    return Optional.empty();
+  }
+
+  /// Returns empty for an answer that this program does not understand.
+  private static Optional<Known> read(PeerPage page) {
+    try {
+      String cluster = page.headers().get(CLUSTER_ID);
+      return page.status() == 200 && cluster != null
+          ? Optional.of(
+              new Known(Long.parseUnsignedLong(cluster, 16), MemberListJson.read(page.body())))
+          : Optional.empty();
+    } catch (IOException | NumberFormatException e) {
+      return Optional.empty();
+    }
+  }
+
+  private static Optional<ReachedVersion> readVersion(PeerPage page) {
+    try {
+      return page.status() == 200
+          ? Optional.of(ReachedVersion.read(page.body()))
+          : Optional.empty();
+    } catch (IOException e) {
+      return Optional.empty();
+    }
+  }
+
+  /// Describes members for an error text: `id=[urls], ...`.
+  public static String describe(List<Member> members) {
+    return members.stream()
+        .map(member -> Long.toHexString(member.getId()) + "=" + member.getPeerUrlsList())
+        .collect(Collectors.joining(", "));
+  }
+}

@@ -1,8 +1,0 @@
-package io.kvorum.server.grpc.range;
-
-/// Stops a long read because its call has ended. It has no stack trace.
-final class CallGone extends RuntimeException {
-  CallGone() {
-    super("the client has gone", null, false, false);
-  }
-}

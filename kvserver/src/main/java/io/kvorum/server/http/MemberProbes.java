@@ -1,0 +1,89 @@
+package io.kvorum.server.http;
+
+import com.google.protobuf.ByteString;
+import io.kvorum.mvcc.KeyRange;
+import io.kvorum.mvcc.MvccStore;
+import io.kvorum.mvcc.Projection;
+import io.kvorum.mvcc.RangeQuery;
+import io.kvorum.mvcc.ReadTxn;
+import io.kvorum.mvcc.rocks.StorageFailure;
+import io.kvorum.replica.data.DiskMonitor;
+import io.kvorum.replica.read.LinearizableReads;
+import io.kvorum.replica.read.ReadFailure;
+import io.kvorum.replica.state.Alarms;
+import io.kvorum.server.rpc.GrpcErrors;
+import io.kvorum.server.rpc.MemberStanding;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/// Answers health checks from the member's own state.
+public record MemberProbes(
+    MvccStore store,
+    MemberStanding standing,
+    Supplier<Alarms> raised,
+    LinearizableReads reads,
+    DiskMonitor disk)
+    implements HealthProbes {
+  private static final RangeQuery ONE_KEY =
+      RangeQuery.all(KeyRange.of(ByteString.copyFromUtf8("health"), ByteString.EMPTY))
+          .withProjection(Projection.KEYS_ONLY);
+
+  @Override
+  public List<String> alarms() {
+    return raised.get().all().stream().map(alarm -> alarm.getAlarm().name()).toList();
+  }
+
+  @Override
+  public boolean hasLeader() {
+    return standing.knowsLeader();
+  }
+
+  @Override
+  public boolean isLearner() {
+    return standing.isLearner();
+  }
+
+  @Override
+  public Optional<String> diskReadinessProblem() {
+    return disk.readinessProblem();
+  }
+
+  @Override
+  public Optional<String> diskLivenessProblem() {
+    return disk.livenessProblem();
+  }
+
+  @Override
+  public void readLocally(Consumer<Optional<String>> outcome) {
+    try (ReadTxn txn = store.read()) {
+      txn.range(ONE_KEY, 0);
+      outcome.accept(Optional.empty());
+    } catch (StorageFailure | IllegalStateException e) {
+      outcome.accept(Optional.of(String.valueOf(e.getMessage())));
+    }
+  }
+
+  @Override
+  public void readLinearizably(Consumer<Optional<String>> outcome) {
+    Optional<String> stall = disk.readinessProblem();
+    if (stall.isPresent()) {
+      outcome.accept(stall); // the read would outlast the timeout of the probe
+      return;
+    }
+    reads.whenReady(
+        Runnable::run,
+        new LinearizableReads.Callback() {
+          @Override
+          public void ready() {
+            readLocally(outcome);
+          }
+
+          @Override
+          public void failed(ReadFailure failure) {
+            outcome.accept(Optional.ofNullable(GrpcErrors.statusOf(failure).getDescription()));
+          }
+        });
+  }
+}

@@ -1,0 +1,88 @@
+package io.kvorum.server.http;
+
+import com.google.protobuf.ByteString;
+import io.kvorum.server.net.HttpAnswer;
+import io.kvorum.server.net.HttpAnswer.Header;
+import io.kvorum.server.net.HttpExchange;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.io.UncheckedIOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.Executor;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.IntConsumer;
+import java.util.function.Supplier;
+import java.util.zip.GZIPOutputStream;
+
+/// `/metrics`: the metrics in Prometheus's text format, compressed for clients that accept that.
+/// Writing a thousand meters takes milliseconds, so it is done outside the event loops. The scrapes
+/// that arrive meanwhile share the next rendering, so a flood of them locks nobody out.
+final class MetricsEndpoint implements HttpExchange.Handler {
+  private static final Header TYPE =
+      new Header("content-type", "text/plain; version=0.0.4; charset=utf-8");
+
+  private final Supplier<String> text;
+  private final Executor renderers;
+  private final IntConsumer statuses;
+  private final BlockingQueue<HttpExchange> waiting = new LinkedBlockingQueue<>();
+  private final AtomicBoolean isRendering = new AtomicBoolean();
+
+  /// @param statuses receives the HTTP status of every answer
+  MetricsEndpoint(Supplier<String> text, Executor renderers, IntConsumer statuses) {
+    this.text = text;
+    this.renderers = renderers;
+    this.statuses = statuses;
+  }
+
+  @Override
+  public void handle(HttpExchange exchange) {
+    statuses.accept(200);
+    waiting.add(exchange);
+    renderIfIdle();
+  }
+
+  private void renderIfIdle() {
+    if (!waiting.isEmpty() && isRendering.compareAndSet(false, true)) {
+      renderers.execute(
+          () -> {
+            try {
+              respondToWaiting();
+            } finally {
+              isRendering.set(false);
+              renderIfIdle();
+            }
+          });
+    }
+  }
+
+  private void respondToWaiting() {
+    List<HttpExchange> scrapes = new ArrayList<>();
+    waiting.drainTo(scrapes);
+    ByteString body = ByteString.copyFromUtf8(text.get());
+    HttpAnswer plain = new HttpAnswer(200, List.of(TYPE), body);
+    HttpAnswer compressed =
+        scrapes.stream().anyMatch(MetricsEndpoint::acceptsGzip)
+            ? new HttpAnswer(200, List.of(TYPE, new Header("content-encoding", "gzip")), gzip(body))
+            : plain;
+    for (HttpExchange scrape : scrapes) {
+      scrape.send(acceptsGzip(scrape) ? compressed : plain);
+    }
+  }
+
+  private static boolean acceptsGzip(HttpExchange scrape) {
+    return scrape.request().header("accept-encoding").orElse("").contains("gzip");
+  }
+
+  private static ByteString gzip(ByteString body) {
+    ByteString.Output compressed = ByteString.newOutput();
+    try (OutputStream out = new GZIPOutputStream(compressed)) {
+      body.writeTo(out);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e); // a write to memory does not fail
+    }
+    return compressed.toByteString();
+  }
+}

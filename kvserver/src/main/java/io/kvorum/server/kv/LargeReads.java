@@ -1,0 +1,259 @@
+package io.kvorum.server.kv;
+
+import com.google.protobuf.MessageLite;
+import io.grpc.Context;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.kvorum.mvcc.ReadTxn;
+import io.kvorum.mvcc.RevisionRefused;
+import io.kvorum.mvcc.rocks.ReadLimit;
+import io.kvorum.proto.etcd.RangeRequest;
+import io.kvorum.server.admission.CallAccount;
+import io.kvorum.server.admission.ReadBudget;
+import io.kvorum.server.admission.ReadBudget.Refusal;
+import io.kvorum.server.admission.ReadBudget.Reservation;
+import io.kvorum.server.admission.ReadBudget.Size;
+import io.kvorum.server.rpc.AccessControl;
+import io.kvorum.server.rpc.GrpcErrors;
+import io.kvorum.server.rpc.Reply;
+import java.util.Optional;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+/// Runs reads on the [ReadThreads]. Each read pins one state of the store, and reserves memory
+/// before it builds a large response.
+///
+/// ```
+///  size it (small pool) ──over its limit──▶ size it again (bulk pool)
+///        ├─small─▶ respond ◀───────────────────small─┤
+///        └─large─▶ wait for the budget ◀───────large─┘
+///                    ├─granted─▶ build and send (bulk pool) ─▶ sent or call ended: release
+///                    └─refused─▶ RESOURCE_EXHAUSTED
+/// ```
+///
+/// The cost of a read cannot be told from its request, so every read starts out as a small one.
+///
+/// The state stays pinned until the last byte of the response has been built. A second pass over
+/// the data therefore finds the same key-values as the sizing pass, even if a compaction has run.
+/// The budget limits how long a state stays pinned.
+public final class LargeReads {
+  /// Enough for a page of 500 small keys and the count that comes with it.
+  private static final ReadLimit SMALL = new ReadLimit(ReadLimit.Tier.DISK, 3_000, 512 << 10, 256);
+
+  private final AccessControl access;
+  private final ReadThreads threads;
+  private final ReadBudget budget;
+  private final PairBuffers buffers;
+
+  /// @param buffers hold the pairs that were found until they are sent
+  public LargeReads(
+      AccessControl access, ReadThreads threads, ReadBudget budget, PairBuffers buffers) {
+    this.access = access;
+    this.threads = threads;
+    this.budget = budget;
+    this.buffers = buffers;
+  }
+
+  /// A read whose response has a known size.
+  ///
+  /// @param make builds the response from the pinned state
+  record Sized<A>(Size size, Supplier<A> make) {}
+
+  /// Pins the newest state for a short read on the calling thread; see [AccessControl#pin].
+  ReadTxn pin(RangeRequest request) {
+    return access.pin(request);
+  }
+
+  /// Pins the newest state and answers a range or a transaction from it, if the caller may read
+  /// that. `sizing` determines the size of the answer.
+  <A> void answer(MessageLite request, Reply<A> reply, Function<PinnedRead, Sized<A>> sizing) {
+    new Read<>(() -> access.pin(request), reply, sizing).start();
+  }
+
+  /// Like [#answer], for a read that has been authorized already, or that `sizing` authorizes.
+  <A> void answerAuthorized(Reply<A> reply, Function<PinnedRead, Sized<A>> sizing) {
+    new Read<>(access::pinForAnswer, reply, sizing).start();
+  }
+
+  /// The sizing pass of one read.
+  private final class Read<A> {
+    private final Supplier<ReadTxn> pin;
+    private final Reply<A> reply;
+    private final Function<PinnedRead, Sized<A>> sizing;
+
+    Read(Supplier<ReadTxn> pin, Reply<A> reply, Function<PinnedRead, Sized<A>> sizing) {
+      this.pin = pin;
+      this.reply = reply;
+      this.sizing = sizing;
+    }
+
+    /// A call that has ended no longer pays for its request, so that must not be queued.
+    void start() {
+      if (!reply.isCancelled()) {
+        execute(threads.small(), Optional.of(SMALL));
+      }
+    }
+
+    private void execute(Executor pool, Optional<ReadLimit> limit) {
+      try {
+        pool.execute(() -> failing(reply, () -> run(limit)));
+      } catch (RejectedExecutionException e) {
+        reply.fail(GrpcErrors.STOPPED);
+      }
+    }
+
+    private void run(Optional<ReadLimit> limit) {
+      if (reply.isCancelled()) {
+        return;
+      }
+      PinnedRead pinned = new PinnedRead(pin.get(), new KeptPairs(buffers), reply::isCancelled);
+      LargeRead<A> large = null;
+      try {
+        limit.ifPresent(pinned.state()::limitTo);
+        Sized<A> read = sizing.apply(pinned);
+        pinned.state().removeLimit();
+        if (needsNoReservation(read.size())) {
+          reply.send(read.make().get());
+        } else if (read.size().bytes() > Integer.MAX_VALUE) {
+          reply.fail(GrpcErrors.answerTooLarge(read.size().bytes()));
+        } else {
+          large = new LargeRead<>(reply, pinned, read);
+        }
+      } catch (ReadLimit.Exceeded e) {
+        execute(threads.bulk(), Optional.empty());
+      } finally {
+        if (large == null) {
+          pinned.close();
+        }
+      }
+      if (large != null) {
+        large.begin();
+      }
+    }
+  }
+
+  /// A client that is over its share waits for the budget even with small responses.
+  private static boolean needsNoReservation(Size size) {
+    return size.bytes() == 0
+        || (Math.max(size.bytes(), size.heapBytes()) <= PinnedRead.SMALL_ANSWER_BYTES
+            && CallAccount.current().connection().admits(size.bytes()));
+  }
+
+  /// Runs a step of a read, and fails the call if the step is rejected.
+  private static void failing(Reply<?> reply, Runnable step) {
+    try {
+      step.run();
+    } catch (RevisionRefused refused) {
+      reply.fail(GrpcErrors.statusOf(refused));
+    } catch (StatusRuntimeException refused) {
+      reply.fail(refused.getStatus());
+    } catch (CallGone e) {
+      // Nobody waits for the answer.
+    }
+  }
+
+  /// One large answer, from the reservation of its memory to the end of its call. The pinned state
+  /// is closed when nothing more of the answer will be made. The memory is released when the call
+  /// has also ended. These events occur on different threads, so each thread learns from `state`
+  /// which of the two it must do.
+  private final class LargeRead<A> implements ReadBudget.Holder {
+    private enum State {
+      WAITING,
+      SENDING,
+      /// The call ended while the answer was being made. The thread that makes it releases the
+      /// memory.
+      ENDED_WHILE_SENDING,
+      /// Nothing more will be made: the transport has the whole answer, or the call has failed or
+      /// ended.
+      SENT
+    }
+
+    private final Context context = Context.current();
+    private final Reply<A> reply;
+    private final PinnedRead pinned;
+    private final Sized<A> read;
+    private final boolean isStreamed;
+    private final AtomicReference<State> state = new AtomicReference<>(State.WAITING);
+
+    LargeRead(Reply<A> reply, PinnedRead pinned, Sized<A> read) {
+      this.reply = reply;
+      this.pinned = pinned;
+      this.read = read;
+      this.isStreamed = budget.isStreamed(read.size());
+    }
+
+    void begin() {
+      Reservation reservation = budget.reserve(CallAccount.current(), read.size(), this);
+      reply.whenEnded(() -> callEnded(reservation));
+    }
+
+    /// Runs on the thread of whichever call has released the memory.
+    @Override
+    public void granted(Reservation reservation) {
+      Executor pool = isStreamed ? threads.streamed() : threads.bulk();
+      try {
+        context.run(() -> pool.execute(() -> send(reservation)));
+      } catch (RejectedExecutionException e) {
+        refuse(GrpcErrors.STOPPED);
+      }
+    }
+
+    @Override
+    public void refused(Refusal refusal) {
+      refuse(
+          switch (refusal) {
+            case Refusal.Overloaded() -> GrpcErrors.TOO_MANY_REQUESTS;
+            case Refusal.NeverFits(long bytes, long limit) -> GrpcErrors.beyondBudget(bytes, limit);
+          });
+    }
+
+    @Override
+    public void overdue() {
+      reply.reset();
+    }
+
+    /// Fails the call before its answer is made. [#callEnded] then releases the memory.
+    private void refuse(Status status) {
+      if (state.compareAndSet(State.WAITING, State.SENT)) {
+        pinned.close();
+        reply.fail(status);
+      }
+    }
+
+    private void send(Reservation reservation) {
+      if (!state.compareAndSet(State.WAITING, State.SENDING)) {
+        return;
+      }
+      try {
+        failing(reply, this::respond);
+      } finally {
+        pinned.close();
+        if (!state.compareAndSet(State.SENDING, State.SENT)) {
+          reservation.release();
+        }
+      }
+    }
+
+    @SuppressWarnings("unchecked") // the announcement has the same type as the response
+    private void respond() {
+      A response = read.make().get();
+      if (isStreamed && response instanceof Answer.Large<?>(var bytes)) {
+        reply.sendWhileMade((A) new Answer.Large<>(bytes.announcement()), bytes::sendTo);
+      } else {
+        reply.send(response);
+      }
+    }
+
+    private void callEnded(Reservation reservation) {
+      if (state.compareAndSet(State.WAITING, State.SENT)) {
+        pinned.close();
+      }
+      if (!state.compareAndSet(State.SENDING, State.ENDED_WHILE_SENDING)) {
+        reservation.release();
+      }
+    }
+  }
+}

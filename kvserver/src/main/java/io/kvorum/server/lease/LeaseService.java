@@ -1,0 +1,223 @@
+package io.kvorum.server.lease;
+
+import io.grpc.Context;
+import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.StreamObserver;
+import io.kvorum.invariant.Invariant;
+import io.kvorum.lease.LeaseId;
+import io.kvorum.lease.ListedLease;
+import io.kvorum.lease.TimeToLiveResult;
+import io.kvorum.proto.etcd.LeaseGrantRequest;
+import io.kvorum.proto.etcd.LeaseGrantResponse;
+import io.kvorum.proto.etcd.LeaseGrpc;
+import io.kvorum.proto.etcd.LeaseKeepAliveRequest;
+import io.kvorum.proto.etcd.LeaseKeepAliveResponse;
+import io.kvorum.proto.etcd.LeaseLeasesRequest;
+import io.kvorum.proto.etcd.LeaseLeasesResponse;
+import io.kvorum.proto.etcd.LeaseRevokeRequest;
+import io.kvorum.proto.etcd.LeaseRevokeResponse;
+import io.kvorum.proto.etcd.LeaseStatus;
+import io.kvorum.proto.etcd.LeaseTimeToLiveRequest;
+import io.kvorum.proto.etcd.LeaseTimeToLiveResponse;
+import io.kvorum.replica.auth.RequiredAccess;
+import io.kvorum.replica.auth.RequiredAccess.Right;
+import io.kvorum.replica.lease.LeaseFailure;
+import io.kvorum.replica.lease.Lessor;
+import io.kvorum.replica.maintenance.StorageQuota;
+import io.kvorum.replica.proto.command.LogCommand;
+import io.kvorum.server.admission.CallAccount;
+import io.kvorum.server.kv.LeaseKeyReads;
+import io.kvorum.server.net.EventLoops;
+import io.kvorum.server.rpc.AccessControl;
+import io.kvorum.server.rpc.GrpcErrors;
+import io.kvorum.server.rpc.Reply;
+import io.kvorum.server.rpc.ResponseHeaders;
+import io.kvorum.server.rpc.Writes;
+import java.util.List;
+import java.util.concurrent.Executor;
+import java.util.function.BooleanSupplier;
+import java.util.random.RandomGenerator;
+
+/// The lease requests of clients (etcd API: Lease, spec/api.md §3.4). Grants and revokes are
+/// proposed to the log ([Writes]); keep-alives and questions go to the [Lessor].
+public final class LeaseService extends LeaseGrpc.LeaseImplBase {
+  /// The memory that a lease takes in the list of all leases, as objects and encoded.
+  private static final int LISTED_LEASE_BYTES = 96;
+
+  private final Writes writes;
+  private final Lessor lessor;
+  private final ResponseHeaders headers;
+  private final AccessControl access;
+  private final EventLoops loops;
+  private final LeaseGrants grants;
+  private final KeyScans scans;
+
+  /// Where the keys of leases are scanned, if there are more than a few.
+  ///
+  /// @param keepAliveChecks authorizes keep-alives, and nothing else
+  /// @param bulk sorts and authorizes the list of all leases
+  public record KeyScans(LeaseKeyReads listings, Executor keepAliveChecks, Executor bulk) {}
+
+  /// Completes grant requests before they are proposed.
+  ///
+  /// @param minTtlSeconds the shortest TTL; requests for a shorter one are raised to it
+  /// @param random chooses the lease id if the client has not chosen one
+  /// @param isFull whether there are as many leases as this member's heap allows
+  public record LeaseGrants(long minTtlSeconds, RandomGenerator random, BooleanSupplier isFull) {
+    LeaseGrantRequest complete(LeaseGrantRequest request) {
+      return request.toBuilder()
+          .setTTL(Math.max(request.getTTL(), minTtlSeconds))
+          .setID(request.getID() == 0 ? random.nextLong(1, Long.MAX_VALUE) : request.getID())
+          .build();
+    }
+  }
+
+  public LeaseService(
+      Writes writes,
+      Lessor lessor,
+      ResponseHeaders headers,
+      AccessControl access,
+      EventLoops loops,
+      LeaseGrants grants,
+      KeyScans scans) {
+    this.scans = scans;
+    this.writes = writes;
+    this.lessor = lessor;
+    this.headers = headers;
+    this.access = access;
+    this.loops = loops;
+    this.grants = grants;
+  }
+
+  @Override
+  public void leaseGrant(LeaseGrantRequest request, StreamObserver<LeaseGrantResponse> observer) {
+    Reply<LeaseGrantResponse> reply = Reply.to(observer);
+    if (!writes.haveRoomFor(StorageQuota.costOf(request), reply)) {
+      return;
+    }
+    if (grants.isFull().getAsBoolean()) {
+      reply.fail(GrpcErrors.TOO_MANY_LEASES);
+      return;
+    }
+    writes.propose(
+        LogCommand.newBuilder().setLeaseGrant(grants.complete(request)),
+        StorageQuota.costOf(request),
+        reply,
+        (response, header) ->
+            ((LeaseGrantResponse) response).toBuilder().setHeader(header).build());
+  }
+
+  @Override
+  public void leaseRevoke(
+      LeaseRevokeRequest request, StreamObserver<LeaseRevokeResponse> observer) {
+    writes.propose(
+        LogCommand.newBuilder().setLeaseRevoke(request),
+        0,
+        Reply.to(observer),
+        (applied, header) -> LeaseRevokeResponse.newBuilder().setHeader(header).build());
+  }
+
+  @Override
+  public StreamObserver<LeaseKeepAliveRequest> leaseKeepAlive(
+      StreamObserver<LeaseKeepAliveResponse> observer) {
+    Invariant.check(
+        observer instanceof ServerCallStreamObserver<LeaseKeepAliveResponse>,
+        "a server call is expected");
+    return new KeepAliveStream(
+        (ServerCallStreamObserver<LeaseKeepAliveResponse>) observer,
+        lessor,
+        headers,
+        access,
+        scans.keepAliveChecks(),
+        loops.currentForLiveness());
+  }
+
+  @Override
+  public void leaseTimeToLive(
+      LeaseTimeToLiveRequest request, StreamObserver<LeaseTimeToLiveResponse> observer) {
+    Reply<LeaseTimeToLiveResponse> reply = Reply.to(observer);
+    Context call = Context.current();
+    lessor.timeToLive(
+        new LeaseId(request.getID()),
+        loops.current(),
+        new Lessor.Callback<>() {
+          @Override
+          public void answered(TimeToLiveResult answer) {
+            // The answer is from the leader, which may already have turned access control on.
+            call.run(() -> access.whenCurrent(() -> respond(request, answer, reply), reply::fail));
+          }
+
+          @Override
+          public void failed(LeaseFailure failure) {
+            reply.fail(GrpcErrors.statusOf(failure));
+          }
+        });
+  }
+
+  private void respond(
+      LeaseTimeToLiveRequest request, TimeToLiveResult time, Reply<LeaseTimeToLiveResponse> reply) {
+    LeaseTimeToLiveResponse response = response(request.getID(), time);
+    if (request.getKeys() && time instanceof TimeToLiveResult.Alive) {
+      scans.listings().addKeys(response, reply);
+    } else {
+      reply.send(response);
+    }
+  }
+
+  private LeaseTimeToLiveResponse response(long id, TimeToLiveResult answer) {
+    LeaseTimeToLiveResponse.Builder response =
+        LeaseTimeToLiveResponse.newBuilder().setHeader(headers.at(access.head())).setID(id);
+    return switch (answer) {
+      case TimeToLiveResult.Alive(var remaining, var granted) ->
+          response.setTTL(remaining).setGrantedTTL(granted).build();
+      case TimeToLiveResult.NotFound() -> response.setTTL(-1).build();
+    };
+  }
+
+  @Override
+  public void leaseLeases(
+      LeaseLeasesRequest request, StreamObserver<LeaseLeasesResponse> observer) {
+    Reply<LeaseLeasesResponse> reply = Reply.to(observer);
+    Context call = Context.current();
+    lessor.leases(
+        loops.current(),
+        new Lessor.Callback<>() {
+          @Override
+          public void answered(List<ListedLease> answer) {
+            call.run(() -> list(answer, reply));
+          }
+
+          @Override
+          public void failed(LeaseFailure failure) {
+            reply.fail(GrpcErrors.statusOf(failure));
+          }
+        });
+  }
+
+  private void list(List<ListedLease> leases, Reply<LeaseLeasesResponse> reply) {
+    if (CallAccount.current().tryCharge((long) leases.size() * LISTED_LEASE_BYTES)) {
+      scans.bulk().execute(() -> sortAndSend(leases, reply));
+    } else {
+      reply.fail(GrpcErrors.TOO_MANY_REQUESTS);
+    }
+  }
+
+  private void sortAndSend(List<ListedLease> leases, Reply<LeaseLeasesResponse> reply) {
+    if (!reply.isCancelled()) {
+      List<LeaseId> ids = leases.stream().sorted().map(ListedLease::id).toList();
+      access
+          .refusal(new RequiredAccess.Leases(Right.READ, ids))
+          .ifPresentOrElse(
+              why -> reply.fail(GrpcErrors.statusOf(why)), () -> reply.send(response(ids)));
+    }
+  }
+
+  private LeaseLeasesResponse response(List<LeaseId> leases) {
+    LeaseLeasesResponse.Builder response =
+        LeaseLeasesResponse.newBuilder().setHeader(headers.at(access.head()));
+    for (LeaseId lease : leases) {
+      response.addLeases(LeaseStatus.newBuilder().setID(lease.value()));
+    }
+    return response.build();
+  }
+}

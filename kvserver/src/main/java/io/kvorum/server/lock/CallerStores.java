@@ -1,0 +1,245 @@
+package io.kvorum.server.lock;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.grpc.BindableService;
+import io.grpc.Context;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerMethodDefinition;
+import io.grpc.Status;
+import io.kvorum.client.Get;
+import io.kvorum.client.Txn;
+import io.kvorum.client.WatchSpec;
+import io.kvorum.client.coordination.Store;
+import io.kvorum.invariant.InvariantViolation;
+import io.kvorum.mvcc.watch.WatchEvent;
+import io.kvorum.mvcc.watch.WatchHub;
+import io.kvorum.mvcc.watch.WatchMessage;
+import io.kvorum.mvcc.watch.WatchSink;
+import io.kvorum.mvcc.watch.WatchStream;
+import io.kvorum.proto.etcd.KVGrpc;
+import io.kvorum.proto.etcd.LeaseGrantRequest;
+import io.kvorum.proto.etcd.LeaseGrpc;
+import io.kvorum.proto.etcd.RangeResponse;
+import io.kvorum.proto.etcd.TxnResponse;
+import io.kvorum.proto.mvcc.Event;
+import io.kvorum.replica.command.ApplyResult;
+import io.kvorum.replica.proto.command.LogCommand;
+import io.kvorum.server.admission.CallAccount;
+import io.kvorum.server.net.EventLoops;
+import io.kvorum.server.rpc.AccessControl;
+import io.kvorum.server.rpc.GrpcErrors;
+import io.kvorum.server.rpc.Reply;
+import io.kvorum.server.rpc.Writes;
+import io.kvorum.server.rpc.Writes.Outcome;
+import io.kvorum.server.watch.WatchRequests;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+import java.util.function.LongConsumer;
+
+/// Gives each caller of `Lock` and `Election` the store as he may use it. Every request is a call
+/// of the services `KV` and `Lease` that he could have made himself, so they check and judge it
+/// like one.
+public final class CallerStores {
+  private static final long LEASE_SECONDS = 60;
+  private static final int WAITING_BYTES = 2 << 10;
+  private static final int NAME_COPIES = 8;
+
+  private static final Set<Status.Code> TEMPORARY =
+      EnumSet.of(
+          Status.Code.UNAVAILABLE, Status.Code.DEADLINE_EXCEEDED, Status.Code.RESOURCE_EXHAUSTED);
+
+  private static final Set<Status.Code> KEPT =
+      EnumSet.of(Status.Code.CANCELLED, Status.Code.DEADLINE_EXCEEDED);
+
+  private final Map<String, ServerMethodDefinition<?, ?>> methods = new TreeMap<>();
+  private final Writes writes;
+  private final WatchHub watches;
+  private final AccessControl access;
+  private final EventLoops loops;
+
+  /// @param services the services `KV` and `Lease`
+  public CallerStores(
+      List<BindableService> services,
+      Writes writes,
+      WatchHub watches,
+      AccessControl access,
+      EventLoops loops) {
+    this.writes = writes;
+    this.watches = watches;
+    this.access = access;
+    this.loops = loops;
+    for (BindableService service : services) {
+      for (ServerMethodDefinition<?, ?> method : service.bindService().getMethods()) {
+        methods.put(method.getMethodDescriptor().getFullMethodName(), method);
+      }
+    }
+  }
+
+  CallerStore ofCurrentCall() {
+    return new CallerStore();
+  }
+
+  /// Returns the status with which a call of `Lock` or `Election` fails. As in etcd, its code is
+  /// `UNKNOWN`, and clients tell errors apart by their texts (spec/api.md §3.8).
+  static Status statusOf(Throwable failure) {
+    Status status = Status.fromThrowable(failure);
+    return KEPT.contains(status.getCode())
+        ? status
+        : Status.UNKNOWN.withDescription(status.getDescription());
+  }
+
+  /// Like [#statusOf], for a call whose credentials were accepted earlier. It is retryable if they
+  /// have become invalid since.
+  static Status statusOfAccepted(Throwable failure) {
+    Status status = statusOf(failure);
+    return GrpcErrors.reauthenticationStatus(status).orElse(status);
+  }
+
+  /// The store for one call. Owned by the event loop of the call.
+  final class CallerStore implements Store {
+    private final Executor loop = loops.current();
+    private final Context context = access.lastingContext();
+    private final CallAccount account = CallAccount.current();
+
+    /// Charges the call for what it holds while it waits for a lock or a leader: a watch stream,
+    /// and several copies of the name in keys, ranges and requests.
+    void chargeWaiting(ByteString name) {
+      account.charge(WAITING_BYTES + (long) NAME_COPIES * name.size());
+    }
+
+    private <Q, A> CompletableFuture<A> call(MethodDescriptor<Q, A> method, Q request) {
+      ServerMethodDefinition<?, ?> service =
+          Objects.requireNonNull(methods.get(method.getFullMethodName()));
+      Context before = context.attach();
+      account.retain(); // the inner call continues if the outer one is cancelled
+      try {
+        CompletableFuture<A> response =
+            InnerCall.make(service, method, method.streamRequest(request));
+        // Not chained: if the caller cancelled a dependent future, its action would never run.
+        var unused = response.whenComplete((result, failure) -> account.release());
+        return response;
+      } finally {
+        context.detach(before);
+      }
+    }
+
+    /// Makes a request whose failure also ends the call of the client.
+    <Q, A> void call(MethodDescriptor<Q, A> method, Q request, Reply<?> reply, Consumer<A> then) {
+      var unused =
+          call(method, request)
+              .whenComplete(
+                  (answer, failure) ->
+                      loop.execute(
+                          () -> {
+                            if (failure == null) {
+                              then.accept(answer);
+                            } else {
+                              reply.fail(statusOf(failure));
+                            }
+                          }));
+    }
+
+    /// Passes on the lease that a request names. If it names none, a lease is granted that nobody
+    /// renews.
+    void withLease(long named, Reply<?> reply, LongConsumer then) {
+      if (named == 0) {
+        call(
+            LeaseGrpc.getLeaseGrantMethod(),
+            LeaseGrantRequest.newBuilder().setTTL(LEASE_SECONDS).build(),
+            reply,
+            granted -> then.accept(granted.getID()));
+      } else {
+        then.accept(named);
+      }
+    }
+
+    @Override
+    public CompletableFuture<TxnResponse> txn(Txn txn) {
+      return call(KVGrpc.getTxnMethod(), txn.request());
+    }
+
+    /// Makes a change in the name of this member, whatever rights the caller has.
+    CompletableFuture<ApplyResult> txnOfMember(Txn txn) {
+      CompletableFuture<ApplyResult> result = new CompletableFuture<>();
+      writes.submitForMember(
+          LogCommand.newBuilder().setTxn(txn.request()),
+          outcome -> {
+            switch (outcome) {
+              case Outcome.Known(var known) -> result.complete(known);
+              case Outcome.Unanswered(var failure) ->
+                  result.completeExceptionally(GrpcErrors.statusOf(failure).asRuntimeException());
+            }
+          });
+      return result;
+    }
+
+    @Override
+    public CompletableFuture<RangeResponse> get(Get get) {
+      return call(KVGrpc.getRangeMethod(), get.request());
+    }
+
+    /// Tells nothing about the event but when it was. To see more, the caller has to read the keys,
+    /// and needs the right to do so.
+    @Override
+    public CompletableFuture<Long> change(List<WatchSpec> specs) {
+      CompletableFuture<Long> first = new CompletableFuture<>();
+      WatchStream stream = watches.open(new FirstEvent(first), loop);
+      specs.forEach(spec -> stream.create(WatchRequests.create(spec.request())));
+      var unused = first.whenComplete((result, failure) -> stream.close());
+      return first;
+    }
+
+    @Override
+    public boolean mayPass(Throwable failure) {
+      return TEMPORARY.contains(Status.fromThrowable(failure).getCode());
+    }
+
+    @Override
+    public Executor turns() {
+      return loop;
+    }
+  }
+
+  /// Completes a future with the revision of the first event.
+  private record FirstEvent(CompletableFuture<Long> revision) implements WatchSink {
+    @Override
+    public boolean isReady() {
+      return true;
+    }
+
+    @Override
+    public void send(WatchMessage message) {
+      switch (message) {
+        case WatchMessage.Events(var to, var at, var events) ->
+            revision.complete(revisionOf(events.getFirst()));
+        case WatchMessage.ManyEvents(var to, long at, var events) -> {
+          events.close();
+          revision.complete(at);
+        }
+        case WatchMessage.Compacted compacted -> revision.complete(0L);
+        case WatchMessage.Created created -> {}
+        case WatchMessage.Refused refused -> {}
+        case WatchMessage.Denied denied -> {}
+        case WatchMessage.Progress progress -> {}
+        case WatchMessage.StreamProgress streamProgress -> {}
+        case WatchMessage.Cancelled cancelled -> {}
+      }
+    }
+
+    private static long revisionOf(WatchEvent event) {
+      try {
+        return Event.parseFrom(event.body()).getKv().getModRevision();
+      } catch (InvalidProtocolBufferException e) {
+        throw new InvariantViolation("an event of the store is not a message of the API", e);
+      }
+    }
+  }
+}

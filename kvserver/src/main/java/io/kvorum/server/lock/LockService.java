@@ -1,0 +1,55 @@
+package io.kvorum.server.lock;
+
+import io.grpc.stub.StreamObserver;
+import io.kvorum.client.Delete;
+import io.kvorum.client.KeyRange;
+import io.kvorum.proto.etcd.KVGrpc;
+import io.kvorum.proto.lock.LockGrpc;
+import io.kvorum.proto.lock.LockRequest;
+import io.kvorum.proto.lock.LockResponse;
+import io.kvorum.proto.lock.UnlockRequest;
+import io.kvorum.proto.lock.UnlockResponse;
+import io.kvorum.server.lock.CallerStores.CallerStore;
+import io.kvorum.server.rpc.GrpcErrors;
+import io.kvorum.server.rpc.Reply;
+import java.util.Optional;
+
+/// Locks with names (etcd API: Lock, spec/api.md §3.8).
+public final class LockService extends LockGrpc.LockImplBase {
+  private final CallerStores stores;
+
+  public LockService(CallerStores stores) {
+    this.stores = stores;
+  }
+
+  @Override
+  public void lock(LockRequest request, StreamObserver<LockResponse> observer) {
+    Reply<LockResponse> reply = Reply.to(observer);
+    CallerStore store = stores.ofCurrentCall();
+    store.withLease(
+        request.getLease(),
+        reply,
+        lease ->
+            new QueuedCall<>(
+                    store,
+                    reply,
+                    GrpcErrors.LOCK_EXPIRED,
+                    (own, ignored, won) ->
+                        LockResponse.newBuilder().setHeader(won).setKey(own.key()).build())
+                .enter(request.getName(), lease, Optional.empty()));
+  }
+
+  /// Deletes the key, whoever has created it.
+  @Override
+  public void unlock(UnlockRequest request, StreamObserver<UnlockResponse> observer) {
+    Reply<UnlockResponse> reply = Reply.to(observer);
+    stores
+        .ofCurrentCall()
+        .call(
+            KVGrpc.getDeleteRangeMethod(),
+            Delete.of(KeyRange.key(request.getKey())).request(),
+            reply,
+            deleted ->
+                reply.send(UnlockResponse.newBuilder().setHeader(deleted.getHeader()).build()));
+  }
+}

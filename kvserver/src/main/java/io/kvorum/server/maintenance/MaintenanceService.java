@@ -1,0 +1,220 @@
+package io.kvorum.server.maintenance;
+
+import io.grpc.Status;
+import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.StreamObserver;
+import io.kvorum.mvcc.HashResult;
+import io.kvorum.mvcc.RevisionRefused;
+import io.kvorum.proto.etcd.AlarmRequest;
+import io.kvorum.proto.etcd.AlarmResponse;
+import io.kvorum.proto.etcd.AlarmType;
+import io.kvorum.proto.etcd.DefragmentRequest;
+import io.kvorum.proto.etcd.DefragmentResponse;
+import io.kvorum.proto.etcd.DowngradeRequest;
+import io.kvorum.proto.etcd.DowngradeResponse;
+import io.kvorum.proto.etcd.HashKVRequest;
+import io.kvorum.proto.etcd.HashKVResponse;
+import io.kvorum.proto.etcd.HashRequest;
+import io.kvorum.proto.etcd.HashResponse;
+import io.kvorum.proto.etcd.MaintenanceGrpc;
+import io.kvorum.proto.etcd.MoveLeaderRequest;
+import io.kvorum.proto.etcd.MoveLeaderResponse;
+import io.kvorum.proto.etcd.SnapshotRequest;
+import io.kvorum.proto.etcd.SnapshotResponse;
+import io.kvorum.proto.etcd.StatusRequest;
+import io.kvorum.proto.etcd.StatusResponse;
+import io.kvorum.raft.membership.MemberId;
+import io.kvorum.replica.command.ApiVersion;
+import io.kvorum.replica.membership.LeadershipMoves;
+import io.kvorum.replica.proto.command.LogCommand;
+import io.kvorum.server.net.EventLoops;
+import io.kvorum.server.rpc.GrpcErrors;
+import io.kvorum.server.rpc.Reply;
+import io.kvorum.server.rpc.ResponseHeaders;
+import io.kvorum.server.rpc.Writes;
+import java.util.Optional;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Supplier;
+import java.util.regex.Pattern;
+
+/// Serves etcd's Maintenance API (spec/api.md §3.6).
+public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBase {
+  /// How a request names a version: with or without its patch release.
+  private static final Pattern RELEASE = Pattern.compile("\\d+\\.\\d+(\\.\\d+([-+].*)?)?");
+
+  private final Writes writes;
+  private final StatusReport status;
+  private final StoreChores chores;
+  private final LeadershipMoves moves;
+  private final ResponseHeaders headers;
+  private final EventLoops loops;
+
+  public MaintenanceService(
+      Writes writes,
+      StatusReport status,
+      StoreChores chores,
+      LeadershipMoves moves,
+      ResponseHeaders headers,
+      EventLoops loops) {
+    this.moves = moves;
+    this.loops = loops;
+    this.writes = writes;
+    this.status = status;
+    this.chores = chores;
+    this.headers = headers;
+  }
+
+  @Override
+  public void status(StatusRequest request, StreamObserver<StatusResponse> observer) {
+    Reply.to(observer).send(status.now(headers));
+  }
+
+  @Override
+  public void alarm(AlarmRequest request, StreamObserver<AlarmResponse> observer) {
+    Reply<AlarmResponse> reply = Reply.to(observer);
+    if (request.getAction() == AlarmRequest.AlarmAction.UNRECOGNIZED
+        || request.getAlarm() == AlarmType.UNRECOGNIZED) {
+      reply.fail(Status.INVALID_ARGUMENT.withDescription("kvorum: unknown alarm or action"));
+      return;
+    }
+    writes.propose(
+        LogCommand.newBuilder().setAlarm(request),
+        0,
+        reply,
+        (response, header) -> ((AlarmResponse) response).toBuilder().setHeader(header).build());
+  }
+
+  /// Answers as soon as the defragmentation has started. It continues in the background while the
+  /// member serves other requests. As in etcd, the response has no header.
+  @Override
+  public void defragment(DefragmentRequest request, StreamObserver<DefragmentResponse> observer) {
+    chores.beginDefragmentation();
+    Reply.to(observer).send(DefragmentResponse.getDefaultInstance());
+  }
+
+  @Override
+  public void hash(HashRequest request, StreamObserver<HashResponse> observer) {
+    Reply<HashResponse> reply = Reply.to(observer);
+    scan(
+        reply,
+        () -> {
+          try (var pinned = chores.store().read()) {
+            return HashResponse.newBuilder()
+                .setHeader(headers.at(pinned.head()))
+                .setHash(pinned.hash())
+                .build();
+          }
+        });
+  }
+
+  @Override
+  public void hashKV(HashKVRequest request, StreamObserver<HashKVResponse> observer) {
+    Reply<HashKVResponse> reply = Reply.to(observer);
+    scan(
+        reply,
+        () -> {
+          try (var pinned = chores.store().read()) {
+            HashResult result = pinned.hashKv(request.getRevision());
+            return HashKVResponse.newBuilder()
+                .setHeader(headers.at(pinned.head()))
+                .setHash(result.hash())
+                .setCompactRevision(result.compactRevision())
+                .setHashRevision(result.revision())
+                .build();
+          }
+        });
+  }
+
+  @Override
+  public void snapshot(SnapshotRequest request, StreamObserver<SnapshotResponse> observer) {
+    chores.snapshots().start((ServerCallStreamObserver<SnapshotResponse>) observer);
+  }
+
+  @Override
+  public void moveLeader(MoveLeaderRequest request, StreamObserver<MoveLeaderResponse> observer) {
+    Reply<MoveLeaderResponse> reply = Reply.to(observer);
+    var unused =
+        moves
+            .moveTo(new MemberId(request.getTargetID()))
+            .whenCompleteAsync(
+                (outcome, broken) -> {
+                  switch (outcome) {
+                    case DONE -> reply.send(MoveLeaderResponse.getDefaultInstance());
+                    case NOT_LEADER -> reply.fail(GrpcErrors.NOT_LEADER);
+                    case BAD_TARGET -> reply.fail(GrpcErrors.BAD_LEADER_TRANSFEREE);
+                    case TIMED_OUT -> reply.fail(GrpcErrors.TRANSFER_TIMED_OUT);
+                  }
+                },
+                loops.current());
+  }
+
+  /// Says whether etcd would downgrade the cluster. Kvorum never does, so there is also nothing to
+  /// cancel.
+  @Override
+  public void downgrade(DowngradeRequest request, StreamObserver<DowngradeResponse> observer) {
+    Reply<DowngradeResponse> reply = Reply.to(observer);
+    Optional<ApiVersion> reached = status.clusterVersion();
+    Optional<Status> refusal =
+        switch (request.getAction()) {
+          case VALIDATE -> downgradeRefusal(reached, request.getVersion());
+          case ENABLE ->
+              downgradeRefusal(reached, request.getVersion())
+                  .or(() -> Optional.of(GrpcErrors.NO_DOWNGRADE));
+          case CANCEL -> Optional.empty();
+          case UNRECOGNIZED -> Optional.of(GrpcErrors.UNKNOWN_METHOD);
+        };
+    refusal.ifPresentOrElse(
+        reply::fail,
+        () ->
+            reply.send(
+                DowngradeResponse.newBuilder()
+                    .setHeader(headers.at(chores.store().head()))
+                    .setVersion(reached.map(MaintenanceService::minorVersion).orElse(""))
+                    .build()));
+  }
+
+  private static String minorVersion(ApiVersion version) {
+    return version.major() + "." + version.minor();
+  }
+
+  /// Returns why etcd would not downgrade a cluster to `target`. Only the minor version before the
+  /// one that the cluster has reached is allowed.
+  private static Optional<Status> downgradeRefusal(Optional<ApiVersion> reached, String target) {
+    Optional<ApiVersion> wanted =
+        RELEASE.matcher(target).matches() ? ApiVersion.of(target + ".0") : Optional.empty();
+    if (wanted.isEmpty()) {
+      return Optional.of(GrpcErrors.WRONG_DOWNGRADE_FORMAT);
+    }
+    if (reached.isEmpty()) {
+      return Optional.of(GrpcErrors.NO_CLUSTER_VERSION);
+    }
+    ApiVersion allowed = new ApiVersion(reached.get().major(), reached.get().minor() - 1);
+    return wanted.get().equals(allowed)
+        ? Optional.empty()
+        : Optional.of(GrpcErrors.INVALID_DOWNGRADE_TARGET);
+  }
+
+  /// Runs a hash of the whole store. Hashes run one after the other, and no other requests wait for
+  /// them.
+  private <A> void scan(Reply<A> reply, Supplier<A> scan) {
+    try {
+      chores.scans().execute(() -> answer(reply, scan));
+    } catch (RejectedExecutionException e) {
+      reply.fail(GrpcErrors.TOO_MANY_REQUESTS);
+    }
+  }
+
+  private static <A> void answer(Reply<A> reply, Supplier<A> scan) {
+    if (reply.isCancelled()) {
+      return; // the caller gave up while the scan was queued
+    }
+    try {
+      reply.send(scan.get());
+    } catch (RevisionRefused refused) {
+      reply.fail(GrpcErrors.statusOf(refused));
+    } catch (CancellationException e) {
+      reply.fail(GrpcErrors.STOPPED);
+    }
+  }
+}

@@ -1,0 +1,77 @@
+package io.kvorum.server.maintenance;
+
+import io.kvorum.mvcc.MvccStore;
+import io.kvorum.proto.etcd.AlarmMember;
+import io.kvorum.proto.etcd.DowngradeInfo;
+import io.kvorum.proto.etcd.StatusResponse;
+import io.kvorum.raft.membership.MemberId;
+import io.kvorum.raft.node.RaftStatus;
+import io.kvorum.replica.command.ApiVersion;
+import io.kvorum.replica.maintenance.StorageQuota;
+import io.kvorum.replica.proto.storage.ClusterVersion;
+import io.kvorum.replica.state.ClusterState;
+import io.kvorum.server.rpc.MemberStanding;
+import io.kvorum.server.rpc.ResponseHeaders;
+import java.util.Optional;
+import java.util.function.Supplier;
+
+/// Builds the answer to a status request from the local state of this member, so it works without a
+/// leader (etcd API: Maintenance.Status, spec/api.md §3.6). Safe for any thread.
+public final class StatusReport {
+  private final MvccStore store;
+  private final StorageQuota quota;
+  private final Supplier<RaftStatus> raft;
+  private final MemberStanding standing;
+  private final Supplier<ClusterState> cluster;
+  private final String version;
+
+  /// @param cluster the alarms and the version of the cluster, as of the last applied batch
+  /// @param version the version of etcd that this member reports, as `major.minor.patch`
+  public StatusReport(
+      MvccStore store,
+      StorageQuota quota,
+      Supplier<RaftStatus> raft,
+      MemberStanding standing,
+      Supplier<ClusterState> cluster,
+      String version) {
+    this.standing = standing;
+    this.store = store;
+    this.quota = quota;
+    this.raft = raft;
+    this.cluster = cluster;
+    this.version = version;
+  }
+
+  /// The version that all members have reached; empty until the cluster has one.
+  Optional<ApiVersion> clusterVersion() {
+    return cluster.get().version().map(ClusterVersion::getClusterVersion).flatMap(ApiVersion::of);
+  }
+
+  StatusResponse now(ResponseHeaders headers) {
+    RaftStatus status = raft.get();
+    long sizeBytes = store.sizeBytes();
+    StatusResponse.Builder response =
+        StatusResponse.newBuilder()
+            .setHeader(headers.at(store.head()))
+            .setVersion(version)
+            .setDbSize(sizeBytes)
+            .setDbSizeInUse(sizeBytes)
+            .setDbSizeQuota(quota.quotaBytes())
+            .setLeader(status.leader().map(MemberId::value).orElse(0L))
+            .setRaftIndex(status.commitIndex())
+            .setRaftTerm(status.term())
+            .setRaftAppliedIndex(store.appliedIndex())
+            .setIsLearner(standing.isLearner())
+            .setStorageVersion(clusterVersion().map(ApiVersion::toString).orElse(""))
+            .setDowngradeInfo(DowngradeInfo.getDefaultInstance());
+    if (status.leader().isEmpty()) {
+      response.addErrors("etcdserver: no leader");
+    }
+    for (AlarmMember alarm : cluster.get().alarms().all()) {
+      response.addErrors(
+          "memberID:%s alarm:%s"
+              .formatted(Long.toUnsignedString(alarm.getMemberID()), alarm.getAlarm()));
+    }
+    return response.build();
+  }
+}

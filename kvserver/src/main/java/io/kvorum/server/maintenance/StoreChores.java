@@ -1,0 +1,59 @@
+package io.kvorum.server.maintenance;
+
+import io.kvorum.mvcc.MvccStore;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
+
+/// Long-running work on the store that clients can request: hashes, backups and defragmentation.
+/// Safe for any thread.
+public final class StoreChores {
+  private final MvccStore store;
+  private final Executor scans;
+  private final SnapshotDownloads snapshots;
+  private final Executor background;
+  private final Runnable defragmentation;
+  private final AtomicBoolean defragmenting = new AtomicBoolean();
+
+  /// @param scans runs reads of the whole store one after the other, and rejects them if too many
+  ///   wait. It must not use the read threads: a few hashes would block all large reads
+  /// @param background runs work that may take minutes and that no client waits for
+  /// @param defragmentation rewrites the files of the store without dead rows
+  public StoreChores(
+      MvccStore store,
+      Executor scans,
+      SnapshotDownloads snapshots,
+      Executor background,
+      Runnable defragmentation) {
+    this.store = store;
+    this.scans = scans;
+    this.snapshots = snapshots;
+    this.background = background;
+    this.defragmentation = defragmentation;
+  }
+
+  MvccStore store() {
+    return store;
+  }
+
+  Executor scans() {
+    return scans;
+  }
+
+  SnapshotDownloads snapshots() {
+    return snapshots;
+  }
+
+  /// Starts a defragmentation in the background, unless one is already running.
+  void beginDefragmentation() {
+    if (defragmenting.compareAndSet(false, true)) {
+      background.execute(
+          () -> {
+            try {
+              defragmentation.run();
+            } finally {
+              defragmenting.set(false);
+            }
+          });
+    }
+  }
+}

@@ -1,0 +1,40 @@
+package io.kvorum.server.metrics;
+
+import io.grpc.Metadata;
+import io.grpc.ServerStreamTracer;
+import java.util.concurrent.atomic.LongAdder;
+
+/// Counts the bytes of gRPC messages on the wire, for all clients together. One tracer serves all
+/// calls, because it stores nothing about a single call.
+final class ClientBytes extends ServerStreamTracer.Factory {
+  private final LongAdder received = new LongAdder();
+  private final LongAdder sent = new LongAdder();
+  private final ServerStreamTracer tracer =
+      new ServerStreamTracer() {
+        @Override
+        public void inboundWireSize(long bytes) {
+          received.add(bytes);
+        }
+
+        @Override
+        public void outboundWireSize(long bytes) {
+          sent.add(bytes);
+        }
+      };
+
+  ClientBytes(Meters meters) {
+    meters.rising(
+        "etcd_network_client_grpc_received_bytes_total",
+        "Bytes of gRPC messages received from clients.",
+        received::sum);
+    meters.rising(
+        "etcd_network_client_grpc_sent_bytes_total",
+        "Bytes of gRPC messages sent to clients.",
+        sent::sum);
+  }
+
+  @Override
+  public ServerStreamTracer newServerStreamTracer(String fullMethodName, Metadata headers) {
+    return tracer;
+  }
+}

@@ -1,0 +1,92 @@
+package io.kvorum.server.metrics;
+
+import io.micrometer.core.instrument.Counter;
+import io.micrometer.core.instrument.FunctionCounter;
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.Meter;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.MultiGauge;
+import io.micrometer.core.instrument.Timer;
+import io.micrometer.core.instrument.cumulative.CumulativeTimer;
+import io.micrometer.core.instrument.distribution.DistributionStatisticConfig;
+import io.micrometer.core.instrument.distribution.pause.PauseDetector;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.function.DoubleSupplier;
+
+/// Creates meters with their help texts. Safe for any thread.
+final class Meters {
+  private static final Duration NEVER = Duration.ofDays(3650);
+
+  private final MeterRegistry registry = new Registry();
+
+  /// Creates histograms without an additional gauge for each bucket. Nobody reads these gauges, and
+  /// creating them would delay every start.
+  private static final class Registry extends SimpleMeterRegistry {
+    @Override
+    protected Timer newTimer(
+        Meter.Id id, DistributionStatisticConfig statistics, PauseDetector pauses) {
+      return new CumulativeTimer(id, clock, statistics, pauses, getBaseTimeUnit(), false);
+    }
+  }
+
+  /// Returns exponential buckets, each twice as large as the one before, as in etcd.
+  static Duration[] doubling(Duration first, int buckets) {
+    Duration[] bounds = new Duration[buckets];
+    for (int i = 0; i < buckets; i++) {
+      bounds[i] = Duration.ofNanos(first.toNanos() << i);
+    }
+    return bounds;
+  }
+
+  /// Returns the default buckets of Prometheus clients.
+  static Duration[] standard() {
+    return Arrays.stream(new int[] {5, 10, 25, 50, 100, 250, 500, 1000, 2500, 5000, 10000})
+        .mapToObj(Duration::ofMillis)
+        .toArray(Duration[]::new);
+  }
+
+  /// Registers a histogram whose counts never decrease.
+  Timer histogram(String name, String help, Duration[] bounds, String... tags) {
+    return Timer.builder(name)
+        .description(help)
+        .tags(tags)
+        .serviceLevelObjectives(bounds)
+        .distributionStatisticExpiry(NEVER)
+        .distributionStatisticBufferLength(1)
+        .register(registry);
+  }
+
+  Counter counter(String name, String help, String... tags) {
+    return Counter.builder(name).description(help).tags(tags).register(registry);
+  }
+
+  void gauge(String name, String help, DoubleSupplier value, String... tags) {
+    Gauge.builder(name, value::getAsDouble)
+        .description(help)
+        .tags(tags)
+        .strongReference(true)
+        .register(registry);
+  }
+
+  /// Registers a gauge whose rows may change.
+  MultiGauge rows(String name, String help) {
+    return MultiGauge.builder(name).description(help).register(registry);
+  }
+
+  /// Registers a counter whose value is read from `value`. Micrometer holds the counted object only
+  /// weakly, and the counter stops when that object is gone. So this object, which lives long
+  /// enough, is passed as the counted one. The function is held strongly and reads the real source.
+  void rising(String name, String help, DoubleSupplier value, String... tags) {
+    FunctionCounter.builder(name, this, meters -> value.getAsDouble())
+        .description(help)
+        .tags(tags)
+        .register(registry);
+  }
+
+  /// All meters in the Prometheus text format.
+  String text() {
+    return PrometheusText.of(registry);
+  }
+}

@@ -1,0 +1,162 @@
+package io.kvorum.server.metrics;
+
+import io.kvorum.lease.KeepAliveResult;
+import io.kvorum.lease.LeaseId;
+import io.kvorum.lease.ListedLease;
+import io.kvorum.lease.TimeToLiveResult;
+import io.kvorum.replica.command.ApplyResult;
+import io.kvorum.replica.lease.LeaseFailure;
+import io.kvorum.replica.lease.Lessor;
+import io.kvorum.replica.proposal.ProposalFailure;
+import io.kvorum.replica.proposal.Proposals;
+import io.kvorum.replica.proto.command.LogCommand;
+import io.kvorum.replica.read.LinearizableReads;
+import io.kvorum.replica.read.ReadFailure;
+import io.kvorum.server.rpc.Writes;
+import io.micrometer.core.instrument.Counter;
+import io.micrometer.core.instrument.Timer;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+
+/// Times and counts requests between the services and the parts that serve them: the log, the reads
+/// and the leases. Safe for any thread.
+public final class RequestMetrics {
+  /// Reads that are confirmed later count as slow. etcd asks the leader again after this time.
+  private static final long SLOW_READ_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+
+  private record Kind(LogCommand.CommandCase command, boolean succeeded) {}
+
+  private final Meters meters;
+  private final LongSupplier nanoClock;
+  private final Map<Kind, Timer> durations = new ConcurrentHashMap<>();
+  private final Counter failedProposals;
+  private final Counter slowReads;
+  private final Counter failedReads;
+  private final Counter renewed;
+
+  RequestMetrics(Meters meters, LongSupplier nanoClock) {
+    this.meters = meters;
+    this.nanoClock = nanoClock;
+    failedProposals =
+        meters.counter(
+            "etcd_server_proposals_failed_total", "Proposals that got no answer from the log.");
+    slowReads =
+        meters.counter(
+            "etcd_server_slow_read_indexes_total", "Reads confirmed after more than 500 ms.");
+    failedReads =
+        meters.counter(
+            "etcd_server_read_indexes_failed_total", "Reads that could not be confirmed.");
+    renewed = meters.counter("etcd_debugging_lease_renewed_total", "Keep-alives that renewed.");
+  }
+
+  private Timer duration(Kind kind) {
+    return durations.computeIfAbsent(
+        kind,
+        each ->
+            meters.histogram(
+                "etcd_server_request_duration_seconds",
+                "Seconds from a proposal to its answer.",
+                Meters.doubling(Duration.ofMillis(1), 14),
+                "type",
+                each.command().name().toLowerCase(Locale.ROOT),
+                "success",
+                String.valueOf(each.succeeded())));
+  }
+
+  /// Wraps `commands` to time each proposal.
+  public Writes.Commands around(Writes.Commands commands) {
+    return (requester, command, loop, callback) -> {
+      LogCommand.CommandCase kind = command.getCommandCase();
+      long startNanos = nanoClock.getAsLong();
+      commands.submit(
+          requester,
+          command,
+          loop,
+          new Proposals.Callback() {
+            @Override
+            public void applied(ApplyResult result) {
+              ended(new Kind(kind, result instanceof ApplyResult.Applied));
+              callback.applied(result);
+            }
+
+            @Override
+            public void failed(ProposalFailure failure) {
+              failedProposals.increment();
+              ended(new Kind(kind, false));
+              callback.failed(failure);
+            }
+
+            private void ended(Kind how) {
+              duration(how).record(nanoClock.getAsLong() - startNanos, TimeUnit.NANOSECONDS);
+            }
+          });
+    };
+  }
+
+  /// Wraps `gate` to count reads that are confirmed late or not at all.
+  public LinearizableReads.Gate aroundReads(LinearizableReads.Gate gate) {
+    return (loop, need, callback) -> {
+      long startNanos = nanoClock.getAsLong();
+      gate.whenReady(
+          loop,
+          need,
+          new LinearizableReads.Callback() {
+            @Override
+            public void ready() {
+              if (nanoClock.getAsLong() - startNanos > SLOW_READ_NANOS) {
+                slowReads.increment();
+              }
+              callback.ready();
+            }
+
+            @Override
+            public void failed(ReadFailure failure) {
+              failedReads.increment();
+              callback.failed(failure);
+            }
+          });
+    };
+  }
+
+  /// Wraps `lessor` to count the renewals of leases.
+  public Lessor around(Lessor lessor) {
+    return new Lessor() {
+      @Override
+      public void keepAlive(LeaseId lease, Executor loop, Callback<KeepAliveResult> callback) {
+        lessor.keepAlive(
+            lease,
+            loop,
+            new Callback<>() {
+              @Override
+              public void answered(KeepAliveResult answer) {
+                if (answer instanceof KeepAliveResult.Renewed) {
+                  renewed.increment();
+                }
+                callback.answered(answer);
+              }
+
+              @Override
+              public void failed(LeaseFailure failure) {
+                callback.failed(failure);
+              }
+            });
+      }
+
+      @Override
+      public void timeToLive(LeaseId lease, Executor loop, Callback<TimeToLiveResult> callback) {
+        lessor.timeToLive(lease, loop, callback);
+      }
+
+      @Override
+      public void leases(Executor loop, Callback<List<ListedLease>> callback) {
+        lessor.leases(loop, callback);
+      }
+    };
+  }
+}

@@ -1,0 +1,79 @@
+package io.kvorum.server.metrics;
+
+import io.kvorum.raft.log.LogOptions;
+import io.micrometer.core.instrument.Timer;
+import java.time.Duration;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.LongSupplier;
+
+/// Times writes and syncs of the log, backups, and the rewriting of the store's files. Safe for any
+/// thread.
+final class StorageMetrics implements LogOptions.DiskListener {
+  private final LongAdder walBytes = new LongAdder();
+  private final AtomicInteger defragmenting = new AtomicInteger();
+  private final Timer walSync;
+  private final Timer walWrite;
+  private final Timer defragmentation;
+  private final Timer backup;
+
+  StorageMetrics(Meters meters) {
+    walSync =
+        meters.histogram(
+            "etcd_disk_wal_fsync_duration_seconds",
+            "Seconds a sync of the log takes.",
+            Meters.doubling(Duration.ofMillis(1), 14));
+    walWrite =
+        meters.histogram(
+            "etcd_disk_wal_write_duration_seconds",
+            "Seconds a write to the log takes.",
+            Meters.doubling(Duration.ofMillis(1), 14));
+    defragmentation =
+        meters.histogram(
+            "etcd_disk_backend_defrag_duration_seconds",
+            "Seconds a rewriting of the store's files takes.",
+            Meters.doubling(Duration.ofMillis(100), 13));
+    backup =
+        meters.histogram(
+            "etcd_disk_backend_snapshot_duration_seconds",
+            "Seconds until a client has a backup of the store.",
+            Meters.doubling(Duration.ofMillis(10), 17));
+    meters.gauge(
+        "etcd_disk_wal_write_bytes_total",
+        "Bytes written to the log since the start.",
+        walBytes::sum);
+    meters.gauge(
+        "etcd_disk_defrag_inflight",
+        "1 while the store's files are being rewritten.",
+        defragmenting::get);
+  }
+
+  @Override
+  public void synced(long durationNanos) {
+    walSync.record(durationNanos, TimeUnit.NANOSECONDS);
+  }
+
+  @Override
+  public void written(long bytes, long durationNanos) {
+    walBytes.add(bytes);
+    walWrite.record(durationNanos, TimeUnit.NANOSECONDS);
+  }
+
+  void backupTook(long durationNanos) {
+    backup.record(durationNanos, TimeUnit.NANOSECONDS);
+  }
+
+  Runnable timed(Runnable rewriting, LongSupplier nanoClock) {
+    return () -> {
+      long startNanos = nanoClock.getAsLong();
+      defragmenting.incrementAndGet();
+      try {
+        rewriting.run();
+      } finally {
+        defragmenting.decrementAndGet();
+        defragmentation.record(nanoClock.getAsLong() - startNanos, TimeUnit.NANOSECONDS);
+      }
+    };
+  }
+}

@@ -1,0 +1,71 @@
+package io.kvorum.server.net;
+
+import io.netty.channel.IoEventLoopGroup;
+import io.netty.channel.IoHandlerFactory;
+import io.netty.channel.SingleThreadIoEventLoop;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
+
+/// An event loop that stays responsive while one client keeps its task queue full (decision 39).
+///
+/// Netty runs tasks until none are left, and a backlog of writes produces new ones as fast as they
+/// run. This loop polls its sockets after every millisecond of tasks instead. It also keeps
+/// keep-alives and the results of writes in queues of their own, which take turns with Netty's.
+final class ClientEventLoop extends SingleThreadIoEventLoop {
+  private static final long TASK_QUANTUM_NANOS = 1_000_000;
+  private static final int QUEUES = 3;
+
+  final Lane liveness = new Lane();
+  final Lane writes = new Lane();
+
+  private long quantumEndNanos;
+  private int turn;
+
+  ClientEventLoop(IoEventLoopGroup group, Executor thread, IoHandlerFactory io) {
+    super(group, thread, io);
+  }
+
+  /// A task queue of this loop. Safe for any thread.
+  final class Lane implements Executor {
+    private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
+
+    @Override
+    public void execute(Runnable task) {
+      tasks.add(task);
+      if (!inEventLoop()) {
+        wakeup(false);
+      }
+    }
+  }
+
+  @Override
+  protected boolean hasTasks() {
+    return super.hasTasks() || !liveness.tasks.isEmpty() || !writes.tasks.isEmpty();
+  }
+
+  @Override
+  protected boolean runAllTasks(long timeoutNanos) {
+    quantumEndNanos = System.nanoTime() + TASK_QUANTUM_NANOS;
+    return super.runAllTasks(timeoutNanos);
+  }
+
+  @Override
+  protected @Nullable Runnable pollTask() {
+    if (System.nanoTime() - quantumEndNanos > 0) {
+      return null;
+    }
+    Runnable next = null;
+    for (int tried = 0; tried < QUEUES && next == null; tried++) {
+      turn = (turn + 1) % QUEUES;
+      next =
+          switch (turn) {
+            case 0 -> liveness.tasks.poll();
+            case 1 -> writes.tasks.poll();
+            default -> super.pollTask();
+          };
+    }
+    return next;
+  }
+}

@@ -1,0 +1,119 @@
+package io.kvorum.server.net;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.kvorum.server.admission.ClientBudget;
+import io.kvorum.server.admission.ConnectionAccount;
+import io.netty.channel.Channel;
+import io.netty.channel.EventLoop;
+import io.netty.channel.group.ChannelGroup;
+import io.netty.channel.group.DefaultChannelGroup;
+import io.netty.util.AttributeKey;
+import io.netty.util.concurrent.GlobalEventExecutor;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SequencedSet;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+
+/// Admits new connections. Each gets an account in the [ClientBudget], which pays for its buffers
+/// and may evict it, a share of its event loop, and a deadline for its first request.
+///
+/// Each event loop admits its own connections. What is recorded about them is shared.
+final class ConnectionGate {
+  private static final AttributeKey<ConnectionAccount> ACCOUNT = AttributeKey.valueOf("account");
+
+  private final ClientBudget budget;
+  private final Duration greeting;
+  private final ChannelGroup open = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE);
+  private final Map<EventLoop, ReadScheduler> schedulers = new ConcurrentHashMap<>();
+  private final Object lock = new Object();
+
+  /// The connections that have not sent anything valid yet.
+  @GuardedBy("lock")
+  private final Map<Channel, Silent> silent = new HashMap<>();
+
+  /// The same connections by client address, the oldest first.
+  @GuardedBy("lock")
+  private final Map<String, SequencedSet<Channel>> silentByAddress = new HashMap<>();
+
+  private record Silent(String address, Future<?> deadline) {}
+
+  ConnectionGate(ClientBudget budget, Duration greeting) {
+    this.budget = budget;
+    this.greeting = greeting;
+  }
+
+  /// Returns the account of a connection that was admitted.
+  static ConnectionAccount accountOf(Channel channel) {
+    return channel.attr(ACCOUNT).get();
+  }
+
+  /// Admits a new connection, on its event loop. Before a deadline, it must send a complete HTTP/1
+  /// request head, or HTTP/2's preface with its SETTINGS frame. If too many connections are silent,
+  /// the oldest one from the address that has the most is closed.
+  void admit(Channel channel) {
+    EventLoop loop = channel.eventLoop();
+    String address =
+        channel.remoteAddress() instanceof InetSocketAddress remote
+            ? remote.getAddress().getHostAddress()
+            : "unix";
+    Runnable cut = () -> Farewell.cut(channel);
+    ConnectionAccount account = budget.open(address, () -> loop.execute(cut));
+    channel.attr(ACCOUNT).set(account);
+    channel.config().setAllocator(new ChargingAllocator(channel, account));
+    channel.pipeline().addFirst(new Farewell());
+    schedulers
+        .computeIfAbsent(loop, key -> new ReadScheduler(loop, System::nanoTime))
+        .register(channel, account);
+    open.add(channel);
+    Future<?> deadline = loop.schedule(cut, greeting.toNanos(), TimeUnit.NANOSECONDS);
+    Optional<Channel> surplus = addSilent(channel, new Silent(address, deadline));
+    channel
+        .closeFuture()
+        .addListener(
+            future -> {
+              spoke(channel);
+              account.close();
+            });
+    surplus.ifPresent(Farewell::cut);
+  }
+
+  private Optional<Channel> addSilent(Channel channel, Silent state) {
+    synchronized (lock) {
+      silent.put(channel, state);
+      silentByAddress.computeIfAbsent(state.address(), key -> new LinkedHashSet<>()).add(channel);
+      if (silent.size() <= PortLimits.MAX_SILENT_CONNECTIONS) {
+        return Optional.empty();
+      }
+      Channel oldest =
+          Collections.max(silentByAddress.values(), Comparator.comparingInt(SequencedSet::size))
+              .getFirst();
+      spoke(oldest);
+      return Optional.of(oldest);
+    }
+  }
+
+  /// Records that the connection has sent something valid, or has closed.
+  void spoke(Channel channel) {
+    synchronized (lock) {
+      Silent state = silent.remove(channel);
+      if (state != null) {
+        state.deadline().cancel(false);
+        silentByAddress.computeIfPresent(
+            state.address(), (key, all) -> all.remove(channel) && all.isEmpty() ? null : all);
+      }
+    }
+  }
+
+  /// All connections that are open, of any protocol.
+  ChannelGroup open() {
+    return open;
+  }
+}

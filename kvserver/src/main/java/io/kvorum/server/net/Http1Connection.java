@@ -1,0 +1,253 @@
+package io.kvorum.server.net;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelPipeline;
+import io.netty.channel.SimpleChannelInboundHandler;
+import io.netty.handler.codec.DecoderException;
+import io.netty.handler.codec.http.HttpContent;
+import io.netty.handler.codec.http.HttpObject;
+import io.netty.handler.codec.http.HttpRequest;
+import io.netty.handler.codec.http.HttpResponse;
+import io.netty.handler.codec.http.HttpServerCodec;
+import io.netty.handler.codec.http.HttpServerKeepAliveHandler;
+import io.netty.handler.codec.http.HttpStatusClass;
+import io.netty.handler.codec.http.HttpUtil;
+import io.netty.handler.codec.http.LastHttpContent;
+import io.netty.handler.flow.FlowControlHandler;
+import io.netty.handler.timeout.IdleStateEvent;
+import io.netty.handler.timeout.IdleStateHandler;
+import java.io.IOException;
+import java.nio.channels.ClosedChannelException;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// One HTTP/1 connection, whose requests are answered one after the other, in their order.
+///
+/// Messages are read one at a time: the next piece of a body after the one before was processed,
+/// and one request ahead. TCP therefore slows down a client that sends many requests without
+/// reading the answers, and the server notices a client that leaves. Owned by the connection's
+/// event loop.
+final class Http1Connection extends SimpleChannelInboundHandler<HttpObject> {
+  private static final Logger LOG = LoggerFactory.getLogger(Http1Connection.class);
+  private static final int MAX_LINE_BYTES = 8 << 10;
+  private static final int MAX_HEADER_BYTES = 32 << 10;
+  private static final int MAX_CHUNK_BYTES = 8 << 10;
+
+  /// A connection that waits for its client is closed if the client neither sends nor reads
+  /// anything for so long. The time is longer than the interval of any probe or scrape, so these
+  /// keep their connection.
+  private static final int IDLE_SECONDS = 180;
+
+  private final HttpExchange.Service service;
+  private final ConnectionGate gate;
+  private @Nullable Turn turn; // null between requests
+  private @Nullable HttpRequest ahead;
+  private boolean isReading;
+  private boolean isClosing;
+
+  private Http1Connection(HttpExchange.Service service, ConnectionGate gate) {
+    this.service = service;
+    this.gate = gate;
+  }
+
+  static void addTo(ChannelPipeline pipeline, HttpExchange.Service service, ConnectionGate gate) {
+    pipeline.channel().config().setAutoRead(false);
+    Http1HeadMeter meter =
+        new Http1HeadMeter(
+            ConnectionGate.accountOf(pipeline.channel()), MAX_LINE_BYTES + MAX_HEADER_BYTES);
+    pipeline.addLast(
+        new IdleStateHandler(true, 0, 0, IDLE_SECONDS, TimeUnit.SECONDS),
+        meter,
+        new HttpServerCodec(MAX_LINE_BYTES, MAX_HEADER_BYTES, MAX_CHUNK_BYTES),
+        meter.afterDecoder(),
+        new FlowControlHandler(),
+        new HttpServerKeepAliveHandler(),
+        new Http1Connection(service, gate));
+  }
+
+  /// Closes the connection after the exchange in progress, or at once if there is none.
+  static void closeWhenDone(ChannelHandlerContext context) {
+    ((Http1Connection) context.handler()).finish(context);
+  }
+
+  private void finish(ChannelHandlerContext context) {
+    isClosing = true;
+    if (turn == null || (turn.isAnswered && !turn.isLast)) {
+      closeNow(context);
+    }
+  }
+
+  private static void closeNow(ChannelHandlerContext context) {
+    var unused = context.close();
+  }
+
+  @Override
+  public void handlerAdded(ChannelHandlerContext context) {
+    readOn(context);
+  }
+
+  /// Asks Netty for the next message.
+  private void readOn(ChannelHandlerContext context) {
+    if (!isReading && context.channel().isActive()) {
+      isReading = true;
+      context.read();
+    }
+  }
+
+  /// Asks again if the bytes that came do not complete a message, because the flow control handler
+  /// does not read on by itself.
+  @Override
+  public void channelReadComplete(ChannelHandlerContext context) {
+    if (isReading) {
+      context.read();
+    }
+  }
+
+  @Override
+  protected void channelRead0(ChannelHandlerContext context, HttpObject message) {
+    isReading = false;
+    if (message instanceof HttpRequest head) {
+      if (turn == null) {
+        start(context, head);
+      } else {
+        ahead = head;
+      }
+    } else if (message instanceof HttpContent content && turn != null) {
+      turn.add(content);
+    }
+  }
+
+  private void start(ChannelHandlerContext context, HttpRequest head) {
+    gate.spoke(context.channel());
+    Turn next = new Turn(context, head);
+    turn = next;
+    readOn(context);
+    next.exchange.start();
+  }
+
+  /// The exchange that is in progress.
+  private final class Turn implements HttpExchange.Wire {
+    private final ChannelHandlerContext context;
+    private final boolean knowsChunks;
+    private final HttpExchange exchange;
+    private boolean isAnswered;
+    private boolean isLast; // Netty's handler closes the connection after the answer
+
+    Turn(ChannelHandlerContext context, HttpRequest head) {
+      this.context = context;
+      this.knowsChunks = head.protocolVersion().isKeepAliveDefault(); // since HTTP/1.1
+      this.exchange = new HttpExchange(service, head, this);
+    }
+
+    void add(HttpContent piece) {
+      if (piece.decoderResult().isFailure()) {
+        exchange.refuse(HttpExchange.BAD_REQUEST);
+        return;
+      }
+      exchange.body().add(piece.content(), piece instanceof LastHttpContent);
+      if (exchange.body().hasEnded()) {
+        endIfDone();
+        Http1Connection.this.readOn(context);
+      }
+    }
+
+    private void endIfDone() {
+      if (!isAnswered || !exchange.body().hasEnded() || isLast) {
+        return;
+      }
+      exchange.closed();
+      turn = null;
+      HttpRequest next = ahead;
+      ahead = null;
+      if (isClosing) {
+        closeNow(context);
+      } else if (next != null) {
+        start(context, next);
+      }
+    }
+
+    @Override
+    public ChannelHandlerContext context() {
+      return context;
+    }
+
+    @Override
+    public ChannelFuture write(HttpObject part) {
+      return part instanceof HttpResponse head
+              && head.status().codeClass() != HttpStatusClass.INFORMATIONAL
+          ? writeHead(head)
+          : context.writeAndFlush(part);
+    }
+
+    @Override
+    public boolean isChunked() {
+      return knowsChunks && context.pipeline().get(WebSocketLines.class) == null;
+    }
+
+    @Override
+    public ChannelFuture writeUnframed(ByteBuf bytes) {
+      // A write from the codec's own context starts at the next handler, so it bypasses the codec.
+      ChannelHandlerContext codec = context.pipeline().context(HttpServerCodec.class);
+      if (codec == null) { // the connection has closed
+        bytes.release();
+        return context.newFailedFuture(new ClosedChannelException());
+      }
+      return codec.writeAndFlush(bytes);
+    }
+
+    private ChannelFuture writeHead(HttpResponse head) {
+      if (isClosing) {
+        HttpUtil.setKeepAlive(head, false);
+      }
+      if (knowsChunks && !HttpUtil.isContentLengthSet(head)) {
+        HttpUtil.setTransferEncodingChunked(head, true);
+      }
+      ChannelFuture written = context.writeAndFlush(head);
+      isLast = !HttpUtil.isKeepAlive(head);
+      return written;
+    }
+
+    @Override
+    public void readOn() {
+      Http1Connection.this.readOn(context);
+    }
+
+    @Override
+    public void answered() {
+      isAnswered = true;
+      endIfDone();
+    }
+
+    @Override
+    public void cut() {
+      Farewell.cut(context.channel());
+    }
+  }
+
+  @Override
+  public void userEventTriggered(ChannelHandlerContext context, Object event) {
+    if (event instanceof IdleStateEvent && (turn == null || turn.exchange.waitsForClient())) {
+      closeNow(context);
+    }
+  }
+
+  @Override
+  public void channelInactive(ChannelHandlerContext context) {
+    if (turn != null) {
+      turn.exchange.closed();
+    }
+  }
+
+  @Override
+  public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+    // The client may reset the connection, or send what cannot be decoded.
+    if (!(cause instanceof IOException || cause instanceof DecoderException)) {
+      LOG.atWarn().setCause(cause).log("an HTTP connection failed");
+    }
+    closeNow(context);
+  }
+}

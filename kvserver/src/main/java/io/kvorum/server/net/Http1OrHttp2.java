@@ -1,0 +1,212 @@
+package io.kvorum.server.net;
+
+import io.grpc.netty.GrpcHttp2ConnectionHandler;
+import io.grpc.netty.InternalProtocolNegotiationEvent;
+import io.grpc.netty.InternalProtocolNegotiator;
+import io.grpc.netty.InternalProtocolNegotiators;
+import io.grpc.netty.ProtocolNegotiationEvent;
+import io.kvorum.server.admission.FairExecutor;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandler;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.handler.codec.ByteToMessageDecoder;
+import io.netty.handler.codec.http.HttpScheme;
+import io.netty.util.AsciiString;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.concurrent.Executor;
+import javax.net.ssl.SSLException;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// Decides by the first bytes which protocol a connection speaks. grpc-java uses it as the protocol
+/// negotiator for all connections of a listen point.
+///
+/// ```
+/// "PRI "            HTTP/2: grpc-java's handler, with GrpcOrHttpFrames around its listener
+/// other capitals    HTTP/1: Http1Connection
+/// a TLS handshake   refused with an answer of HTTP/1, from which clients see that this is no TLS
+/// anything else     closed (a port scanner, noise)
+/// ```
+///
+/// On an encrypted listen point, these are the first bytes after the TLS handshake. ALPN only tells
+/// the client that both protocols are available.
+///
+/// @param handshakes runs the signatures and certificate checks of TLS handshakes
+/// @param isTlsOptional whether an encrypted listen point also serves plaintext connections
+record Http1OrHttp2(
+    ConnectionGate gate, FairExecutor handshakes, HttpExchange.Service http, boolean isTlsOptional)
+    implements InternalProtocolNegotiator.ProtocolNegotiator {
+  private static final Logger LOG = LoggerFactory.getLogger(Http1OrHttp2.class);
+  private static final byte[] HTTP_2 = "PRI ".getBytes(StandardCharsets.US_ASCII);
+  private static final byte TLS_HANDSHAKE = 0x16;
+  private static final byte[] NO_TLS =
+      "HTTP/1.0 400 Bad Request\r\n\r\nClient sent a TLS handshake to a port without TLS.\n"
+          .getBytes(StandardCharsets.US_ASCII);
+
+  @Override
+  public AsciiString scheme() {
+    return (http.tls().isPresent() ? HttpScheme.HTTPS : HttpScheme.HTTP).name();
+  }
+
+  @Override
+  public ChannelHandler newHandler(GrpcHttp2ConnectionHandler grpc) {
+    return InternalProtocolNegotiators.waitUntilActiveHandler(
+        new Decision(grpc), grpc.getNegotiationLogger());
+  }
+
+  @Override
+  public void close() {}
+
+  /// Reads the first bytes. Like grpc-java's own negotiation handlers, it replaces itself in the
+  /// pipeline, and passes on the event from which grpc-java learns the addresses. Owned by the
+  /// connection's event loop.
+  private final class Decision extends ByteToMessageDecoder {
+    private final GrpcHttp2ConnectionHandler grpc;
+
+    /// The event of grpc-java. It comes before the first byte.
+    private @Nullable ProtocolNegotiationEvent negotiationEvent;
+
+    /// Has no TLS if this connection has none.
+    private HttpExchange.Service service = http;
+
+    Decision(GrpcHttp2ConnectionHandler grpc) {
+      this.grpc = grpc;
+    }
+
+    @Override
+    public void handlerAdded(ChannelHandlerContext context) {
+      gate.admit(context.channel());
+      if (http.tls().isPresent()) {
+        ChannelHandler tls = http.tls().get().accepting(handshakesOf(context.channel()));
+        context
+            .pipeline()
+            .addBefore(context.name(), null, isTlsOptional ? new TlsDetector(tls) : tls);
+      }
+    }
+
+    /// Installs the TLS handler if the first byte begins a handshake, and otherwise steps aside.
+    /// Either way, the next handler gets the bytes that have been read.
+    private final class TlsDetector extends ByteToMessageDecoder {
+      private final ChannelHandler tls;
+
+      TlsDetector(ChannelHandler tls) {
+        this.tls = tls;
+      }
+
+      @Override
+      protected void decode(ChannelHandlerContext context, ByteBuf in, List<Object> out) {
+        if (in.getByte(in.readerIndex()) == TLS_HANDSHAKE) {
+          context.pipeline().replace(this, null, tls);
+        } else {
+          service = http.withoutTls();
+          context.pipeline().remove(this);
+        }
+      }
+    }
+
+    /// Skips the work for a client that has disconnected while it waited.
+    private Executor handshakesOf(Channel channel) {
+      return task ->
+          handshakes.execute(
+              ConnectionGate.accountOf(channel),
+              () -> {
+                if (channel.isOpen()) {
+                  task.run();
+                }
+              });
+    }
+
+    @Override
+    public void userEventTriggered(ChannelHandlerContext context, Object event) throws Exception {
+      if (event instanceof ProtocolNegotiationEvent ofGrpc) {
+        negotiationEvent = ofGrpc;
+      } else {
+        super.userEventTriggered(context, event);
+      }
+    }
+
+    @Override
+    protected void decode(ChannelHandlerContext context, ByteBuf in, List<Object> out) {
+      service
+          .tls()
+          .flatMap(tls -> tls.commonNameOn(context.channel()))
+          .ifPresent(ConnectionGate.accountOf(context.channel())::authenticate);
+      int seen = Math.min(in.readableBytes(), HTTP_2.length);
+      for (int i = 0; i < seen; i++) {
+        if (in.getByte(in.readerIndex() + i) != HTTP_2[i]) {
+          becomeHttp1OrClose(context, in);
+          return;
+        }
+      }
+      if (seen == HTTP_2.length && http.handler() instanceof UnavailableEndpoint) {
+        in.skipBytes(in.readableBytes());
+        Farewell.cut(context.channel());
+      } else if (seen == HTTP_2.length) {
+        becomeHttp2(context);
+      }
+    }
+
+    private void becomeHttp2(ChannelHandlerContext context) {
+      ProtocolNegotiationEvent event = negotiationEvent;
+      if (event == null) {
+        throw new IllegalStateException("bytes before grpc-java's negotiation event");
+      }
+      grpc.decoder().frameListener(new GrpcOrHttpFrames(grpc, service, gate));
+      context
+          .pipeline()
+          .replace(this, null, InternalProtocolNegotiators.grpcNegotiationHandler(grpc));
+      context.fireUserEventTriggered(withCommonName(event, context.channel()));
+    }
+
+    private ProtocolNegotiationEvent withCommonName(
+        ProtocolNegotiationEvent event, Channel channel) {
+      return service
+          .tls()
+          .flatMap(tls -> tls.commonNameOn(channel))
+          .map(
+              name ->
+                  InternalProtocolNegotiationEvent.withAttributes(
+                      event,
+                      InternalProtocolNegotiationEvent.getAttributes(event).toBuilder()
+                          .set(ClientPort.COMMON_NAME, name)
+                          .build()))
+          .orElse(event);
+    }
+
+    private void becomeHttp1OrClose(ChannelHandlerContext context, ByteBuf in) {
+      byte first = in.getByte(in.readerIndex());
+      if (first < 'A' || first > 'Z') {
+        in.skipBytes(in.readableBytes());
+        refuse(context, first == TLS_HANDSHAKE && service.tls().isEmpty());
+        return;
+      }
+      grpc.notifyUnused(); // grpc-java forgets the connection, which stays open
+      context.pipeline().removeLast(); // its handler that buffers writes until negotiation is over
+      Http1Connection.addTo(context.pipeline(), service, gate);
+      context.pipeline().remove(this);
+    }
+
+    private void refuse(ChannelHandlerContext context, boolean isHandshake) {
+      if (isHandshake) {
+        LOG.atWarn()
+            .addKeyValue("remote-addr", context.channel().remoteAddress())
+            .addKeyValue("error", "the client speaks TLS, but this port does not")
+            .log("rejected connection on client endpoint");
+        var unused = context.writeAndFlush(Unpooled.copiedBuffer(NO_TLS));
+      }
+      Farewell.cut(context.channel());
+    }
+
+    @Override
+    public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+      // If TLS has failed, its handler tells the client why, and then closes the connection.
+      if (!(cause.getCause() instanceof SSLException)) {
+        Farewell.cut(context.channel());
+      }
+    }
+  }
+}

@@ -1,0 +1,35 @@
+package io.kvorum.server.net;
+
+import com.google.protobuf.ByteString;
+import java.util.List;
+
+/// A complete HTTP response. `content-length` is added when it is sent.
+///
+/// @param headers the headers, with names in lower case, as HTTP/2 requires
+public record HttpAnswer(int status, List<Header> headers, ByteString body) {
+
+  /// The header for a body in JSON.
+  public static final Header JSON = new Header("content-type", "application/json");
+
+  /// One header line.
+  public record Header(String name, String value) {}
+
+  public HttpAnswer {
+    headers = List.copyOf(headers);
+  }
+
+  /// Returns an answer in JSON.
+  public static HttpAnswer json(int status, ByteString body) {
+    return new HttpAnswer(status, List.of(JSON), body);
+  }
+
+  /// Returns plain text with the headers that Go sends with it.
+  public static HttpAnswer text(int status, String body) {
+    return new HttpAnswer(
+        status,
+        List.of(
+            new Header("content-type", "text/plain; charset=utf-8"),
+            new Header("x-content-type-options", "nosniff")),
+        ByteString.copyFromUtf8(body));
+  }
+}

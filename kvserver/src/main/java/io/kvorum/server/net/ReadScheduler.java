@@ -1,0 +1,168 @@
+package io.kvorum.server.net;
+
+import io.kvorum.server.admission.ConnectionAccount;
+import io.kvorum.server.admission.FairQueue;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufAllocator;
+import io.netty.channel.AdaptiveRecvByteBufAllocator;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelDuplexHandler;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.EventLoop;
+import io.netty.channel.RecvByteBufAllocator;
+import io.netty.util.ReferenceCountUtil;
+import io.netty.util.UncheckedBooleanSupplier;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+
+/// Shares the time of one event loop among its connections (decision 39).
+///
+/// Each connection gets one socket read per iteration of the loop, sized so that processing it
+/// takes about a millisecond. A connection that overruns this, for example with requests that are
+/// expensive to decode, is suspended. Suspended connections resume in fair order, one per
+/// iteration, so together they delay the others by one read at most.
+///
+/// Owned by the event loop.
+final class ReadScheduler {
+  private static final long QUANTUM_NANOS = 1_000_000;
+
+  private static final int MIN_READ_BYTES = 2 << 10;
+  private static final int MAX_READ_BYTES = 128 << 10;
+
+  private final EventLoop loop;
+  private final LongSupplier nanoClock;
+  private final FairQueue<Reader> suspended = new FairQueue<>();
+
+  ReadScheduler(EventLoop loop, LongSupplier nanoClock) {
+    this.loop = loop;
+    this.nanoClock = nanoClock;
+  }
+
+  /// Takes over the reads of a connection that has not read anything yet.
+  void register(Channel channel, ConnectionAccount account) {
+    Reader reader = new Reader(channel, account);
+    channel.config().setRecvByteBufAllocator(() -> new ReadSize(reader));
+    channel.pipeline().addFirst(reader);
+  }
+
+  private void suspend(Reader reader) {
+    if (suspended.isEmpty()) {
+      resumeAfterPoll();
+    }
+    suspended.add(reader.account.client(), reader);
+  }
+
+  /// Unlike a plain task, a scheduled one runs only after the loop has polled its sockets.
+  private void resumeAfterPoll() {
+    var unused = loop.schedule(this::resumeNext, 1, TimeUnit.NANOSECONDS);
+  }
+
+  private void resumeNext() {
+    FairQueue<Reader>.Entry next = suspended.take();
+    suspended.complete(next, next.item().spentNanos);
+    if (!suspended.isEmpty()) {
+      resumeAfterPoll();
+    }
+    next.item().resume();
+  }
+
+  /// The first handler of a connection. It measures what the other handlers do with each read.
+  private final class Reader extends ChannelDuplexHandler {
+    private final Channel channel;
+    private final ConnectionAccount account;
+    private int maxReadBytes = MIN_READ_BYTES;
+    private int readBytes; // in this iteration of the loop
+    private long spentNanos; // on these bytes
+    private boolean isSuspended;
+    private boolean wasAutoRead;
+    private boolean isReadPending;
+
+    Reader(Channel channel, ConnectionAccount account) {
+      this.channel = channel;
+      this.account = account;
+    }
+
+    @Override
+    public void channelRead(ChannelHandlerContext context, Object message) {
+      // A second read in one iteration means that Netty is draining the socket of a client that has
+      // hung up. A first one may still have been requested before the connection was suspended.
+      if ((isSuspended && readBytes > 0) || account.isClosed()) {
+        ReferenceCountUtil.release(message);
+        Farewell.cut(channel);
+        return;
+      }
+      readBytes += ((ByteBuf) message).readableBytes();
+      long startNanos = nanoClock.getAsLong();
+      context.fireChannelRead(message);
+      spentNanos += nanoClock.getAsLong() - startNanos;
+      if (spentNanos > 2 * QUANTUM_NANOS && !isSuspended) {
+        isSuspended = true;
+        wasAutoRead = channel.config().isAutoRead();
+        channel.config().setAutoRead(false);
+        suspend(this);
+      }
+    }
+
+    @Override
+    public void channelReadComplete(ChannelHandlerContext context) {
+      if (spentNanos > QUANTUM_NANOS || readBytes >= maxReadBytes) {
+        long fittingBytes = readBytes * QUANTUM_NANOS / Math.max(spentNanos, QUANTUM_NANOS / 2);
+        maxReadBytes = Math.clamp(fittingBytes, MIN_READ_BYTES, MAX_READ_BYTES);
+      }
+      readBytes = 0;
+      if (!isSuspended) {
+        spentNanos = 0;
+      }
+      context.fireChannelReadComplete();
+    }
+
+    @Override
+    public void read(ChannelHandlerContext context) {
+      if (isSuspended) {
+        isReadPending = true;
+      } else {
+        context.read();
+      }
+    }
+
+    void resume() {
+      isSuspended = false;
+      spentNanos = 0;
+      if (wasAutoRead) {
+        channel.config().setAutoRead(true);
+      } else if (isReadPending) {
+        channel.read();
+      }
+      isReadPending = false;
+    }
+  }
+
+  /// Netty's adaptive buffer sizes, capped by the reader, and with a single read per iteration.
+  private static final class ReadSize extends RecvByteBufAllocator.DelegatingHandle
+      implements RecvByteBufAllocator.ExtendedHandle {
+    private static final RecvByteBufAllocator ADAPTIVE =
+        new AdaptiveRecvByteBufAllocator(512, 2048, MAX_READ_BYTES);
+
+    private final Reader reader;
+
+    ReadSize(Reader reader) {
+      super(ADAPTIVE.newHandle());
+      this.reader = reader;
+    }
+
+    @Override
+    public ByteBuf allocate(ByteBufAllocator allocator) {
+      return allocator.ioBuffer(Math.min(guess(), reader.maxReadBytes));
+    }
+
+    @Override
+    public boolean continueReading() {
+      return false;
+    }
+
+    @Override
+    public boolean continueReading(UncheckedBooleanSupplier mayHaveMore) {
+      return false;
+    }
+  }
+}

@@ -1,0 +1,141 @@
+package io.kvorum.server.net;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.ChannelDuplexHandler;
+import io.netty.channel.ChannelFutureListener;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelPipeline;
+import io.netty.channel.ChannelPromise;
+import io.netty.handler.codec.CorruptedFrameException;
+import io.netty.handler.codec.http.DefaultFullHttpRequest;
+import io.netty.handler.codec.http.DefaultHttpContent;
+import io.netty.handler.codec.http.EmptyHttpHeaders;
+import io.netty.handler.codec.http.HttpContent;
+import io.netty.handler.codec.http.HttpHeaderNames;
+import io.netty.handler.codec.http.HttpObject;
+import io.netty.handler.codec.http.HttpRequest;
+import io.netty.handler.codec.http.HttpServerCodec;
+import io.netty.handler.codec.http.LastHttpContent;
+import io.netty.handler.codec.http.websocketx.CloseWebSocketFrame;
+import io.netty.handler.codec.http.websocketx.ContinuationWebSocketFrame;
+import io.netty.handler.codec.http.websocketx.PingWebSocketFrame;
+import io.netty.handler.codec.http.websocketx.PongWebSocketFrame;
+import io.netty.handler.codec.http.websocketx.TextWebSocketFrame;
+import io.netty.handler.codec.http.websocketx.WebSocketCloseStatus;
+import io.netty.handler.codec.http.websocketx.WebSocketFrame;
+import io.netty.handler.codec.http.websocketx.WebSocketHandshakeException;
+import io.netty.handler.codec.http.websocketx.WebSocketServerHandshaker13;
+import io.netty.util.ReferenceCountUtil;
+
+/// Carries an [HttpExchange] over a WebSocket. What the client sends becomes the body of the
+/// request, which does not end before the connection does. Each line of the answer becomes a
+/// message, and the end of the answer closes the connection.
+///
+/// ```
+/// network ◀─frames─▶ Netty's WebSocket codec ◀─▶ this handler ◀─HTTP content─▶ Http1Connection
+/// ```
+///
+/// Owned by the connection's event loop.
+final class WebSocketLines extends ChannelDuplexHandler {
+  private static final String VERSION = "13"; // of RFC 6455, the only one in use
+
+  private boolean isWithinLine;
+
+  private WebSocketLines() {}
+
+  /// Opens the WebSocket that a request asks for. Returns false if it does not ask in a valid way.
+  ///
+  /// @param protocol the subprotocol that the server confirms if the client offers it
+  static boolean open(
+      ChannelPipeline pipeline, HttpRequest request, String protocol, int maxFrameBytes) {
+    ChannelHandlerContext http1 = pipeline.context(HttpServerCodec.class);
+    if (http1 == null
+        || !VERSION.equals(request.headers().get(HttpHeaderNames.SEC_WEBSOCKET_VERSION))) {
+      return false;
+    }
+    WebSocketLines lines = new WebSocketLines();
+    pipeline.addAfter(http1.name(), null, lines);
+    try {
+      var unused =
+          new WebSocketServerHandshaker13("", protocol, false, maxFrameBytes)
+              .handshake(
+                  pipeline.context(lines),
+                  new DefaultFullHttpRequest(
+                      request.protocolVersion(),
+                      request.method(),
+                      request.uri(),
+                      Unpooled.EMPTY_BUFFER,
+                      request.headers(),
+                      EmptyHttpHeaders.INSTANCE));
+    } catch (WebSocketHandshakeException e) {
+      pipeline.remove(lines);
+      return false;
+    }
+    return true;
+  }
+
+  @Override
+  public void channelRead(ChannelHandlerContext context, Object message) {
+    switch (message) {
+      // A client that does not read its pongs gets no more of them.
+      case PingWebSocketFrame ping when context.channel().isWritable() -> {
+        var unused = context.writeAndFlush(new PongWebSocketFrame(ping.content()));
+      }
+      case PingWebSocketFrame ping -> ping.release();
+      case PongWebSocketFrame pong -> pong.release();
+      case CloseWebSocketFrame close -> {
+        context.writeAndFlush(close).addListener(ChannelFutureListener.CLOSE);
+      }
+      case WebSocketFrame data -> context.fireChannelRead(new DefaultHttpContent(data.content()));
+      default -> ReferenceCountUtil.release(message); // the end of the HTTP request
+    }
+  }
+
+  @Override
+  public void write(ChannelHandlerContext context, Object message, ChannelPromise promise) {
+    if (message instanceof HttpObject part) {
+      writeFrames(context, part, promise);
+    } else {
+      var unused = context.write(message, promise);
+    }
+  }
+
+  /// Writes a part of the answer. A head has no meaning here, so only its body is written.
+  private void writeFrames(ChannelHandlerContext context, HttpObject part, ChannelPromise promise) {
+    ByteBuf text = part instanceof HttpContent content ? content.content() : Unpooled.EMPTY_BUFFER;
+    boolean isLast = part instanceof LastHttpContent;
+    boolean hasLineEnd = text.isReadable() && text.getByte(text.writerIndex() - 1) == '\n';
+    ByteBuf shown = hasLineEnd ? text.readSlice(text.readableBytes() - 1) : text;
+    boolean endsLine = isLast || hasLineEnd;
+    if (shown.isReadable() || (endsLine && isWithinLine)) {
+      var unused = context.write(frame(shown, endsLine), promise);
+    } else {
+      ReferenceCountUtil.release(part);
+      promise.setSuccess();
+    }
+    if (isLast) {
+      context
+          .write(new CloseWebSocketFrame(WebSocketCloseStatus.NORMAL_CLOSURE))
+          .addListener(ChannelFutureListener.CLOSE);
+    }
+  }
+
+  private WebSocketFrame frame(ByteBuf text, boolean endsLine) {
+    WebSocketFrame frame =
+        isWithinLine
+            ? new ContinuationWebSocketFrame(endsLine, 0, text)
+            : new TextWebSocketFrame(endsLine, 0, text);
+    isWithinLine = !endsLine;
+    return frame;
+  }
+
+  /// Ignores clients that break the protocol. Netty's codec tells them why it closes the
+  /// connection.
+  @Override
+  public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+    if (!(cause instanceof CorruptedFrameException)) {
+      context.fireExceptionCaught(cause);
+    }
+  }
+}

@@ -1,0 +1,6 @@
+/// Connects the replica to the peer transport: listens on the peer URLs, dials the other members,
+/// and serves the HTTP endpoints that joining members query. Start at [PeerSide].
+@NullMarked
+package io.kvorum.server.peer;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,132 @@
+package io.kvorum.server.rpc;
+
+import io.grpc.InternalMetadata;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import io.grpc.Status;
+import io.kvorum.proto.election.ElectionGrpc;
+import io.kvorum.proto.etcd.KVGrpc;
+import io.kvorum.proto.etcd.MaintenanceGrpc;
+import java.nio.ByteBuffer;
+import java.nio.charset.CharacterCodingException;
+import java.nio.charset.StandardCharsets;
+import java.util.Iterator;
+import java.util.Optional;
+import java.util.Set;
+
+/// Refuses calls before their handler sees them: calls with invalid metadata, calls that require a
+/// leader while this member knows none (spec/api.md §4.1 steps 4 and 5, spec/api.md §5.1), and
+/// calls that a learner does not serve (spec/api.md §3.5). On a learner [ConfirmedReads] also
+/// refuses linearizable reads.
+///
+/// Header values are read as raw bytes through an internal marshaller of grpc-java, because its
+/// public marshallers replace every byte that is not ASCII.
+final class CallChecks implements ServerInterceptor {
+  /// The client's API version. It is only checked to be valid UTF-8.
+  private static final Metadata.Key<byte[]> CLIENT_API_VERSION = rawKey("client-api-version");
+
+  /// `true` if the client requires that this member knows a leader.
+  private static final Metadata.Key<byte[]> HAS_LEADER = rawKey("hasleader");
+
+  private static final Set<String> SERVED_BY_LEARNERS =
+      Set.of(
+          KVGrpc.getRangeMethod().getFullMethodName(),
+          KVGrpc.getRangeStreamMethod().getFullMethodName(),
+          MaintenanceGrpc.getStatusMethod().getFullMethodName(),
+          MaintenanceGrpc.getSnapshotMethod().getFullMethodName());
+
+  private static final ByteBuffer TRUE =
+      ByteBuffer.wrap("true".getBytes(StandardCharsets.US_ASCII));
+
+  private final MemberStanding standing;
+  private final LeaderRequiredStreams streams;
+  private final Start start;
+
+  CallChecks(MemberStanding standing, LeaderRequiredStreams streams, Start start) {
+    this.standing = standing;
+    this.streams = streams;
+    this.start = start;
+  }
+
+  /// Starts the handler of a call that has passed the checks.
+  interface Start {
+    <Q, A> ServerCall.Listener<Q> start(
+        ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> handler);
+  }
+
+  @Override
+  public <Q, A> ServerCall.Listener<Q> interceptCall(
+      ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+    if (isRefusedByLearner(call)) {
+      return refused(call, GrpcErrors.NOT_FOR_LEARNERS);
+    }
+    if (!isUtf8(first(headers, CLIENT_API_VERSION))) {
+      return refused(call, GrpcErrors.INVALID_CLIENT_API_VERSION);
+    }
+    boolean leaderRequired =
+        first(headers, HAS_LEADER).map(ByteBuffer::wrap).filter(TRUE::equals).isPresent();
+    if (leaderRequired && !standing.knowsLeader()) {
+      return refused(call, GrpcErrors.NO_LEADER);
+    }
+    return leaderRequired && isOpenEnded(call.getMethodDescriptor())
+        ? streams.start(call, headers, (stream, ignored) -> start.start(stream, headers, next))
+        : start.start(call, headers, next);
+  }
+
+  /// Whether calls of the method go on until the client ends them.
+  private static boolean isOpenEnded(MethodDescriptor<?, ?> method) {
+    return !method.getType().clientSendsOneMessage()
+        || method.getFullMethodName().equals(ElectionGrpc.getObserveMethod().getFullMethodName());
+  }
+
+  /// Whether this member is a learner and does not serve the method of the call.
+  boolean isRefusedByLearner(ServerCall<?, ?> call) {
+    return standing.isLearner()
+        && !SERVED_BY_LEARNERS.contains(call.getMethodDescriptor().getFullMethodName());
+  }
+
+  static <Q, A> ServerCall.Listener<Q> refused(ServerCall<Q, A> call, Status status) {
+    call.close(status, new Metadata());
+    return new ServerCall.Listener<>() {};
+  }
+
+  private static boolean isUtf8(Optional<byte[]> value) {
+    if (value.isEmpty()) {
+      return true;
+    }
+    try {
+      StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(value.get()));
+      return true;
+    } catch (CharacterCodingException e) {
+      return false;
+    }
+  }
+
+  private static Optional<byte[]> first(Metadata headers, Metadata.Key<byte[]> key) {
+    Iterable<byte[]> values = headers.getAll(key);
+    if (values == null) {
+      return Optional.empty();
+    }
+    Iterator<byte[]> iterator = values.iterator();
+    return iterator.hasNext() ? Optional.of(iterator.next()) : Optional.empty();
+  }
+
+  private static Metadata.Key<byte[]> rawKey(String name) {
+    return InternalMetadata.keyOf(
+        name,
+        new InternalMetadata.TrustedAsciiMarshaller<byte[]>() {
+          @Override
+          public byte[] toAsciiString(byte[] value) {
+            return value;
+          }
+
+          @Override
+          public byte[] parseAsciiString(byte[] serialized) {
+            return serialized;
+          }
+        });
+  }
+}

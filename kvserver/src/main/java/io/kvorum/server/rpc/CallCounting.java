@@ -1,0 +1,145 @@
+package io.kvorum.server.rpc;
+
+import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
+import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.Status;
+import io.grpc.protobuf.ProtoMethodDescriptorSupplier;
+import io.kvorum.server.rpc.CallMeters.MethodMeter;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.LongSupplier;
+
+/// Reports every call of one service to its meters. It is the outermost interceptor, so it also
+/// counts the calls that [CallChecks] refuses.
+final class CallCounting implements ServerInterceptor {
+  private static final String UNARY = "unary";
+  private static final Metadata.Key<String> CLIENT_VERSION =
+      Metadata.Key.of("client-api-version", Metadata.ASCII_STRING_MARSHALLER);
+
+  private final Map<String, Counted> countedByMethod = new LinkedHashMap<>();
+  private final CallMeters meters;
+  private final LongSupplier nanoClock;
+
+  /// @param traffic the request type in etcd's client metrics: `unary` or `stream`
+  private record Counted(MethodMeter meter, String traffic) {}
+
+  CallCounting(ServerServiceDefinition service, CallMeters meters, LongSupplier nanoClock) {
+    this.meters = meters;
+    this.nanoClock = nanoClock;
+    for (var method : service.getMethods()) {
+      MethodDescriptor<?, ?> descriptor = method.getMethodDescriptor();
+      String type = typeName(descriptor);
+      countedByMethod.put(
+          descriptor.getFullMethodName(),
+          new Counted(
+              meters.of(
+                  type,
+                  service.getServiceDescriptor().getName(),
+                  String.valueOf(descriptor.getBareMethodName())),
+              type.equals(UNARY) ? UNARY : "stream"));
+    }
+  }
+
+  @Override
+  public <Q, A> ServerCall.Listener<Q> interceptCall(
+      ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+    Counted method =
+        Objects.requireNonNull(countedByMethod.get(call.getMethodDescriptor().getFullMethodName()));
+    MethodMeter meter = method.meter();
+    CountedCall<Q, A> counted = new CountedCall<>(call, meter, nanoClock);
+    meter.started();
+    meters.clientRequest(
+        method.traffic(), Objects.requireNonNullElse(headers.get(CLIENT_VERSION), "unknown"));
+    return new SimpleForwardingServerCallListener<>(next.startCall(counted, headers)) {
+      @Override
+      public void onMessage(Q message) {
+        meter.received();
+        super.onMessage(message);
+      }
+
+      @Override
+      public void onCancel() {
+        counted.ended(Status.Code.CANCELLED);
+        super.onCancel();
+      }
+    };
+  }
+
+  /// Returns the type that the proto file declares. The method descriptor may have another one,
+  /// because [KvService] registers some unary methods as streaming methods.
+  private static String typeName(MethodDescriptor<?, ?> method) {
+    if (!(method.getSchemaDescriptor() instanceof ProtoMethodDescriptorSupplier schema)) {
+      throw new IllegalArgumentException(method + " is not a method of a proto file");
+    }
+    boolean clientStreams = schema.getMethodDescriptor().isClientStreaming();
+    if (schema.getMethodDescriptor().isServerStreaming()) {
+      return clientStreams ? "bidi_stream" : "server_stream";
+    }
+    return clientStreams ? "client_stream" : UNARY;
+  }
+
+  /// Returns the Go name of a status code, which etcd's metrics use.
+  static String goName(Status.Code code) {
+    return switch (code) {
+      case OK -> "OK";
+      case CANCELLED -> "Canceled";
+      case UNKNOWN -> "Unknown";
+      case INVALID_ARGUMENT -> "InvalidArgument";
+      case DEADLINE_EXCEEDED -> "DeadlineExceeded";
+      case NOT_FOUND -> "NotFound";
+      case ALREADY_EXISTS -> "AlreadyExists";
+      case PERMISSION_DENIED -> "PermissionDenied";
+      case RESOURCE_EXHAUSTED -> "ResourceExhausted";
+      case FAILED_PRECONDITION -> "FailedPrecondition";
+      case ABORTED -> "Aborted";
+      case OUT_OF_RANGE -> "OutOfRange";
+      case UNIMPLEMENTED -> "Unimplemented";
+      case INTERNAL -> "Internal";
+      case UNAVAILABLE -> "Unavailable";
+      case DATA_LOSS -> "DataLoss";
+      case UNAUTHENTICATED -> "Unauthenticated";
+    };
+  }
+
+  /// Counts the messages that the handler sends. It reports the end of the call once, no matter
+  /// whether the handler closes the call or the client cancels it.
+  private static final class CountedCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
+    private final MethodMeter meter;
+    private final LongSupplier nanoClock;
+    private final long startNanos;
+    private final AtomicBoolean ended = new AtomicBoolean();
+
+    CountedCall(ServerCall<Q, A> call, MethodMeter meter, LongSupplier nanoClock) {
+      super(call);
+      this.meter = meter;
+      this.nanoClock = nanoClock;
+      this.startNanos = nanoClock.getAsLong();
+    }
+
+    @Override
+    public void sendMessage(A message) {
+      meter.sent();
+      super.sendMessage(message);
+    }
+
+    @Override
+    public void close(Status status, Metadata trailers) {
+      ended(status.getCode());
+      super.close(status, trailers);
+    }
+
+    void ended(Status.Code code) {
+      if (ended.compareAndSet(false, true)) {
+        meter.handled(goName(code), nanoClock.getAsLong() - startNanos);
+      }
+    }
+  }
+}

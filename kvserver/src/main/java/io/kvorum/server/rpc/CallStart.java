@@ -1,0 +1,114 @@
+package io.kvorum.server.rpc;
+
+import io.grpc.Context;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.kvorum.replica.read.LinearizableReads;
+import io.kvorum.replica.read.LinearizableReads.Need;
+import io.kvorum.replica.read.ReadFailure;
+import io.kvorum.server.admission.CallAccount;
+import io.kvorum.server.net.EventLoops;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+
+/// Starts the handlers of calls, with their [Caller].
+///
+/// A client may have got its token from another member, and use it here before this member has
+/// applied the login. The handler then starts when everything is applied that was committed when
+/// the call arrived. Safe for any event loop.
+public final class CallStart implements CallChecks.Start {
+  private final AccessControl access;
+  private final LinearizableReads.Gate gate;
+  private final EventLoops loops;
+
+  public CallStart(AccessControl access, LinearizableReads.Gate gate, EventLoops loops) {
+    this.access = access;
+    this.gate = gate;
+    this.loops = loops;
+  }
+
+  EventLoops loops() {
+    return loops;
+  }
+
+  AccessControl access() {
+    return access;
+  }
+
+  @Override
+  public <Q, A> ServerCall.Listener<Q> start(
+      ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> handler) {
+    Caller caller = Caller.of(headers, call.getAttributes());
+    if (!access.mustWaitFor(caller)) {
+      return caller.start(call, headers, handler);
+    }
+    LateListener<Q> late = new LateListener<>();
+    Context context = Context.current();
+    CallAccount account = CallAccount.current();
+    account.retain(); // the headers stay in memory even if the call is cancelled
+    gate.whenReady(
+        loops.current(),
+        Need.EFFECT,
+        new LinearizableReads.Callback() {
+          @Override
+          public void ready() {
+            account.release();
+            if (!call.isCancelled()) {
+              context.run(() -> late.begin(caller.start(call, headers, handler)));
+            }
+          }
+
+          @Override
+          public void failed(ReadFailure failure) {
+            account.release();
+            call.close(GrpcErrors.statusOf(failure), new Metadata());
+          }
+        });
+    return late;
+  }
+
+  /// Passes the events of a call on once its handler has started. Those that come before wait.
+  /// Messages may be among them, because the handler already requests some while it starts.
+  private static final class LateListener<Q> extends ServerCall.Listener<Q> {
+    private final List<Consumer<ServerCall.Listener<Q>>> early = new ArrayList<>();
+    private Optional<ServerCall.Listener<Q>> handler = Optional.empty();
+
+    void begin(ServerCall.Listener<Q> started) {
+      handler = Optional.of(started);
+      early.forEach(event -> event.accept(started));
+      early.clear();
+    }
+
+    private void pass(Consumer<ServerCall.Listener<Q>> event) {
+      handler.ifPresentOrElse(event, () -> early.add(event));
+    }
+
+    @Override
+    public void onMessage(Q message) {
+      pass(listener -> listener.onMessage(message));
+    }
+
+    @Override
+    public void onHalfClose() {
+      pass(ServerCall.Listener::onHalfClose);
+    }
+
+    @Override
+    public void onReady() {
+      pass(ServerCall.Listener::onReady);
+    }
+
+    @Override
+    public void onCancel() {
+      pass(ServerCall.Listener::onCancel);
+    }
+
+    @Override
+    public void onComplete() {
+      pass(ServerCall.Listener::onComplete);
+    }
+  }
+}

@@ -1,0 +1,283 @@
+package io.kvorum.server.rpc;
+
+import io.grpc.Status;
+import io.kvorum.mvcc.RevisionRefused;
+import io.kvorum.replica.command.AuthRefusal;
+import io.kvorum.replica.command.MembershipRefusal;
+import io.kvorum.replica.command.Rejection;
+import io.kvorum.replica.kv.RequestChecks.Flaw;
+import io.kvorum.replica.lease.LeaseFailure;
+import io.kvorum.replica.proposal.ProposalFailure;
+import io.kvorum.replica.read.ReadFailure;
+import java.io.IOException;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/// Maps each failure to the gRPC status that the client receives (spec/api.md §4). Clients
+/// recognise errors by their exact text, so the texts equal etcd's byte for byte. Some errors have
+/// a code in etcd's table, but etcd sends them as `UNKNOWN`; this server sends the code of the
+/// table.
+public final class GrpcErrors {
+  static final Status NO_SPACE =
+      Status.RESOURCE_EXHAUSTED.withDescription("etcdserver: mvcc: database space exceeded");
+  static final Status NO_LEADER = Status.UNAVAILABLE.withDescription("etcdserver: no leader");
+  public static final Status NOT_LEADER = refused("etcdserver: not leader");
+  public static final Status BAD_LEADER_TRANSFEREE = refused("etcdserver: bad leader transferee");
+  public static final Status TRANSFER_TIMED_OUT =
+      Status.UNKNOWN.withDescription(
+          "etcdserver: request timed out, leader transfer took too long");
+  public static final Status WRONG_DOWNGRADE_FORMAT =
+      invalid("etcdserver: wrong downgrade target version format");
+  public static final Status INVALID_DOWNGRADE_TARGET =
+      invalid("etcdserver: invalid downgrade target version");
+  public static final Status NO_CLUSTER_VERSION =
+      refused("etcdserver: cluster version not found during downgrade");
+
+  /// The answer to a request to downgrade the cluster. etcd would begin to do so.
+  public static final Status NO_DOWNGRADE =
+      refused(
+          "kvorum: a cluster cannot be downgraded; start a new one with the older version, and copy"
+              + " the keys to it with 'kvorum ctl make-mirror'");
+
+  public static final Status UNKNOWN_METHOD =
+      Status.UNKNOWN.withDescription("etcdserver: unknown method");
+  static final Status NOT_FOR_LEARNERS = refused("etcdserver: rpc not supported for learner");
+  static final Status INVALID_CLIENT_API_VERSION =
+      invalid("etcdserver: invalid client api version");
+  public static final Status COMPACTED =
+      Status.OUT_OF_RANGE.withDescription("etcdserver: mvcc: required revision has been compacted");
+  static final Status FUTURE_REVISION =
+      Status.OUT_OF_RANGE.withDescription(
+          "etcdserver: mvcc: required revision is a future revision");
+
+  private static final Status TOO_MANY_OPERATIONS =
+      invalid("etcdserver: too many operations in txn request");
+  private static final Status KEY_NOT_FOUND = invalid("etcdserver: key not found");
+  public static final Status TOO_MANY_REQUESTS =
+      Status.RESOURCE_EXHAUSTED.withDescription("etcdserver: too many requests");
+  static final Status REQUEST_TOO_LARGE = invalid("etcdserver: request is too large");
+  static final Status CONNECTION_CLOSED =
+      Status.UNAVAILABLE.withDescription("kvorum: the connection is being closed");
+  static final Status REQUEST_INCOMPLETE =
+      Status.DEADLINE_EXCEEDED.withDescription("kvorum: the request did not arrive in time");
+  public static final Status TOO_MANY_LEASES =
+      Status.RESOURCE_EXHAUSTED.withDescription(
+          "kvorum: too many leases; revoke some, or give the members a larger heap");
+  public static final Status TOO_MANY_SNAPSHOTS =
+      Status.RESOURCE_EXHAUSTED.withDescription(
+          "kvorum: this member already sends as many snapshots as it may; try again later");
+  public static final Status SNAPSHOT_NOT_READ =
+      Status.RESOURCE_EXHAUSTED.withDescription(
+          "kvorum: the client has read nothing of the snapshot for a minute");
+  private static final Status LEADER_CHANGED =
+      Status.UNAVAILABLE.withDescription("etcdserver: leader changed");
+  private static final Status TIMED_OUT =
+      Status.UNAVAILABLE.withDescription("etcdserver: request timed out");
+  public static final Status STOPPED =
+      Status.UNAVAILABLE.withDescription("etcdserver: server stopped");
+
+  // Of the services Lock and Election, which have no codes of their own (spec/api.md §3.8).
+
+  public static final Status LOCK_EXPIRED =
+      Status.UNKNOWN.withDescription("mutex: session is expired");
+
+  public static final Status NOT_ELECTED = Status.UNKNOWN.withDescription("election: not leader");
+  public static final Status NOBODY_ELECTED = Status.UNKNOWN.withDescription("election: no leader");
+  public static final Status LEADER_MISSING =
+      Status.UNKNOWN.withDescription("\"leader\" field must be provided");
+
+  private GrpcErrors() {}
+
+  /// The status for a watch response that is larger than a gRPC message can be.
+  public static Status responseTooLarge(long bytes) {
+    return Status.RESOURCE_EXHAUSTED.withDescription(
+        "grpc: trying to send message larger than max (%d vs. %d)"
+            .formatted(bytes, Integer.MAX_VALUE));
+  }
+
+  public static Status statusOf(Flaw flaw) {
+    return switch (flaw) {
+      case EMPTY_KEY -> invalid("etcdserver: key is not provided");
+      case VALUE_PROVIDED -> invalid("etcdserver: value is provided");
+      case LEASE_PROVIDED -> invalid("etcdserver: lease is provided");
+      case NO_OPERATION -> KEY_NOT_FOUND;
+      case TOO_MANY_OPERATIONS -> TOO_MANY_OPERATIONS;
+      case DUPLICATE_KEY -> invalid("etcdserver: duplicate key given in txn request");
+      case INVALID_SORT_OPTION -> invalid("etcdserver: invalid sort option");
+      case STREAM_WITH_SORT_ORDER ->
+          Status.UNIMPLEMENTED.withDescription("RangeStream does not support custom sort orders");
+      case STREAM_WITH_REVISION_FILTER ->
+          Status.UNIMPLEMENTED.withDescription("RangeStream does not support revision filters");
+    };
+  }
+
+  /// The status for a command that the state machine has rejected.
+  public static Status statusOf(Rejection rejection) {
+    return switch (rejection) {
+      case Rejection.Compacted compacted -> COMPACTED;
+      case Rejection.FutureRevision futureRevision -> FUTURE_REVISION;
+      case Rejection.LeaseNotFound leaseNotFound ->
+          Status.NOT_FOUND.withDescription("etcdserver: requested lease not found");
+      case Rejection.LeaseExists leaseExists ->
+          Status.FAILED_PRECONDITION.withDescription("etcdserver: lease already exists");
+      case Rejection.LeaseTtlTooLarge leaseTtlTooLarge ->
+          Status.OUT_OF_RANGE.withDescription("etcdserver: too large lease TTL");
+      case Rejection.KeyNotFound keyNotFound -> KEY_NOT_FOUND;
+      case Rejection.KeptValuesTooLarge keptValuesTooLarge -> REQUEST_TOO_LARGE;
+      case Rejection.NoSpace noSpace -> NO_SPACE;
+      case Rejection.Corrupt corrupt ->
+          Status.DATA_LOSS.withDescription("etcdserver: corrupt cluster");
+      case Rejection.Membership(var refusal) -> statusOf(refusal);
+      case Rejection.Auth(var refusal) -> statusOf(refusal);
+    };
+  }
+
+  /// The status for a request that its caller may not make, or for a refused change of users and
+  /// roles. Returns the status that ends a call which was accepted earlier, if `failure` only means
+  /// that the client must authenticate again. It has the same message and the code `UNAVAILABLE`,
+  /// after which etcd's clients fetch a new token and resume.
+  public static Optional<Status> reauthenticationStatus(Status failure) {
+    return Stream.of(AuthRefusal.USER_EMPTY, AuthRefusal.INVALID_TOKEN, AuthRefusal.OLD_REVISION)
+        .map(refusal -> statusOf(refusal).getDescription())
+        .filter(message -> Objects.equals(message, failure.getDescription()))
+        .findFirst()
+        .map(Status.UNAVAILABLE::withDescription);
+  }
+
+  public static Status statusOf(AuthRefusal refusal) {
+    return switch (refusal) {
+      case USER_EMPTY -> invalid("etcdserver: user name is empty");
+      case INVALID_TOKEN ->
+          Status.UNAUTHENTICATED.withDescription("etcdserver: invalid auth token");
+      case OLD_REVISION -> invalid("etcdserver: revision of auth store is old");
+      case PERMISSION_DENIED ->
+          Status.PERMISSION_DENIED.withDescription("etcdserver: permission denied");
+      case USER_NOT_FOUND -> refused("etcdserver: user name not found");
+      case USER_EXISTS -> refused("etcdserver: user name already exists");
+      case ROLE_EMPTY -> invalid("etcdserver: role name is empty");
+      case ROLE_NOT_FOUND -> refused("etcdserver: role name not found");
+      case ROLE_EXISTS -> refused("etcdserver: role name already exists");
+      case ROLE_NOT_GRANTED -> refused("etcdserver: role is not granted to the user");
+      case PERMISSION_NOT_GIVEN -> invalid("etcdserver: permission not given");
+      case PERMISSION_NOT_GRANTED -> refused("etcdserver: permission is not granted to the role");
+      case INVALID_MANAGEMENT -> invalid("etcdserver: invalid auth management");
+      case ROOT_USER_MISSING -> refused("etcdserver: root user does not exist");
+      case ROOT_ROLE_MISSING -> refused("etcdserver: root user does not have root role");
+      case NOT_ENABLED -> refused("etcdserver: authentication is not enabled");
+      case LOGIN_FAILED ->
+          invalid("etcdserver: authentication failed, invalid user ID or password");
+      case NO_PASSWORD -> // without a code in etcd, too
+          Status.UNKNOWN.withDescription(
+              "auth: authentication failed, password was given for no password user");
+    };
+  }
+
+  /// The status for a refused membership change.
+  public static Status statusOf(MembershipRefusal refusal) {
+    return switch (refusal) {
+      case BAD_URLS -> invalid("etcdserver: given member URLs are invalid");
+      case MEMBER_EXISTS -> refused("etcdserver: member ID already exist");
+      case MEMBER_NOT_FOUND -> Status.NOT_FOUND.withDescription("etcdserver: member not found");
+      case PEER_URL_EXISTS -> refused("etcdserver: Peer URLs already exists");
+      case TOO_MANY_LEARNERS -> refused("etcdserver: too many learner members in cluster");
+      case NOT_A_LEARNER -> refused("etcdserver: can only promote a learner member");
+      case LEARNER_NOT_READY ->
+          refused("etcdserver: can only promote a learner member which is in sync with leader");
+      case NOT_ENOUGH_STARTED -> // here UNKNOWN is sent, as etcd does
+          Status.UNKNOWN.withDescription(
+              "etcdserver: re-configuration failed due to not enough started members");
+      case UNHEALTHY -> Status.UNAVAILABLE.withDescription("etcdserver: unhealthy cluster");
+    };
+  }
+
+  /// Writes a status as Go's gRPC library does. Watches have no other way to tell it.
+  public static String inGo(Status status) {
+    return "rpc error: code = %s desc = %s"
+        .formatted(CallCounting.goName(status.getCode()), status.getDescription());
+  }
+
+  /// The status for a proposal that has no result. If no leader was known during the whole request
+  /// timeout, the client receives a context error, as from etcd.
+  public static Status statusOf(ProposalFailure failure) {
+    return switch (failure) {
+      case ProposalFailure.NoLeader noLeader ->
+          Status.DEADLINE_EXCEEDED.withDescription("context deadline exceeded");
+      case ProposalFailure.TooManyRequests requests -> TOO_MANY_REQUESTS;
+      case ProposalFailure.ChangeRefused(var refusal) -> statusOf(refusal);
+      case ProposalFailure.MembersOutdated outdated ->
+          refused("kvorum: not possible until every member has been upgraded");
+      case ProposalFailure.RequestTooLarge requestTooLarge -> REQUEST_TOO_LARGE;
+      case ProposalFailure.StoppedBefore stoppedBefore -> STOPPED;
+      case ProposalFailure.StoppedAfter stoppedAfter -> STOPPED;
+      case ProposalFailure.Overtaken overtaken -> TIMED_OUT;
+      case ProposalFailure.TimedOut(var suspicion) ->
+          switch (suspicion) {
+            case NONE -> TIMED_OUT;
+            case LEADER_FAILURE -> timedOut("possibly due to previous leader failure");
+            case CONNECTION_LOST -> timedOut("possibly due to connection lost");
+          };
+    };
+  }
+
+  /// The status for a linearizable read that could not be confirmed.
+  public static Status statusOf(ReadFailure failure) {
+    return switch (failure) {
+      case TIMED_OUT -> TIMED_OUT;
+      case LEADER_CHANGED -> LEADER_CHANGED;
+      case TOO_MANY_REQUESTS -> TOO_MANY_REQUESTS;
+      case STOPPED -> STOPPED;
+    };
+  }
+
+  public static Status statusOf(LeaseFailure failure) {
+    return switch (failure) {
+      case NOT_PRIMARY -> Status.UNKNOWN.withDescription("not a primary lessor");
+      case NO_LEADER -> NO_LEADER;
+      case LEADER_CHANGED -> LEADER_CHANGED;
+      case TIMED_OUT -> TIMED_OUT;
+      case TOO_MANY_REQUESTS -> TOO_MANY_REQUESTS;
+      case STOPPED -> STOPPED;
+    };
+  }
+
+  /// The status for a read at a compacted or future revision.
+  public static Status statusOf(RevisionRefused refused) {
+    return switch (refused.kind()) {
+      case COMPACTED -> COMPACTED;
+      case FUTURE -> FUTURE_REVISION;
+    };
+  }
+
+  /// The status for a backup that cannot be made or sent.
+  public static Status noSnapshot(IOException cause) {
+    return Status.INTERNAL.withDescription("kvorum: no snapshot: " + cause.getMessage());
+  }
+
+  /// The status for an answer that needs more memory than the whole read budget. etcd has no such
+  /// limit.
+  public static Status beyondBudget(long answerBytes, long budgetBytes) {
+    return Status.RESOURCE_EXHAUSTED.withDescription(
+        "kvorum: answer of %d bytes exceeds the read budget of %d bytes; use limit or RangeStream"
+            .formatted(answerBytes, budgetBytes));
+  }
+
+  /// The status for an answer to a range or transaction that is larger than a gRPC message can be.
+  public static Status answerTooLarge(long answerBytes) {
+    return Status.RESOURCE_EXHAUSTED.withDescription(
+        "trying to send message larger than max (%d vs. %d)"
+            .formatted(answerBytes, Integer.MAX_VALUE));
+  }
+
+  private static Status invalid(String text) {
+    return Status.INVALID_ARGUMENT.withDescription(text);
+  }
+
+  private static Status refused(String text) {
+    return Status.FAILED_PRECONDITION.withDescription(text);
+  }
+
+  private static Status timedOut(String cause) {
+    return Status.UNAVAILABLE.withDescription("etcdserver: request timed out, " + cause);
+  }
+}

@@ -1,0 +1,108 @@
+package io.kvorum.server.rpc;
+
+import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.kvorum.server.net.EventLoops;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.function.BooleanSupplier;
+
+/// The open streams whose clients require a leader (metadata `hasleader`, on watches, keep-alives
+/// and observed elections). If this member knows no leader for three election timeouts in a row, it
+/// ends these streams with `no leader`, so that the clients switch to another member (spec/api.md
+/// §8 case 68).
+///
+/// Each stream is owned by its event loop. One timer calls [#electionTimeoutElapsed].
+public final class LeaderRequiredStreams {
+  /// etcd waits for the same number of timeouts.
+  private static final int TIMEOUTS_WITHOUT_LEADER = 3;
+
+  private final BooleanSupplier leaderKnown;
+  private final EventLoops loops;
+  private final Set<OpenStream<?, ?>> open = ConcurrentHashMap.newKeySet();
+  private int timeoutsWithoutLeader;
+
+  public LeaderRequiredStreams(BooleanSupplier leaderKnown, EventLoops loops) {
+    this.leaderKnown = leaderKnown;
+    this.loops = loops;
+  }
+
+  <Q, A> ServerCall.Listener<Q> start(
+      ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> handler) {
+    RevocableCall<Q, A> revocable =
+        new RevocableCall<>(call, call.getMethodDescriptor(), Optional::empty);
+    OpenStream<Q, A> stream =
+        new OpenStream<>(revocable, handler.startCall(revocable, headers), loops.current());
+    open.add(stream);
+    return stream;
+  }
+
+  /// One thread must call this method once per election timeout.
+  public void electionTimeoutElapsed() {
+    timeoutsWithoutLeader = leaderKnown.getAsBoolean() ? 0 : timeoutsWithoutLeader + 1;
+    if (timeoutsWithoutLeader >= TIMEOUTS_WITHOUT_LEADER) {
+      open.forEach(stream -> stream.loop.execute(stream::leaderLost));
+    }
+  }
+
+  public int openCount() {
+    return open.size();
+  }
+
+  private final class OpenStream<Q, A> extends SimpleForwardingServerCallListener<Q> {
+    private final RevocableCall<Q, A> call;
+    private final Executor loop;
+
+    OpenStream(RevocableCall<Q, A> call, ServerCall.Listener<Q> handler, Executor loop) {
+      super(handler);
+      this.call = call;
+      this.loop = loop;
+    }
+
+    void leaderLost() {
+      if (open.remove(this)) {
+        call.revoke(GrpcErrors.NO_LEADER);
+        super.onCancel();
+      }
+    }
+
+    @Override
+    public void onMessage(Q message) {
+      if (!call.isRevoked()) {
+        super.onMessage(message);
+      }
+    }
+
+    @Override
+    public void onHalfClose() {
+      if (!call.isRevoked()) {
+        super.onHalfClose();
+      }
+    }
+
+    @Override
+    public void onReady() {
+      if (!call.isRevoked()) {
+        super.onReady();
+      }
+    }
+
+    @Override
+    public void onCancel() {
+      if (open.remove(this)) {
+        super.onCancel();
+      }
+    }
+
+    @Override
+    public void onComplete() {
+      if (open.remove(this)) {
+        super.onComplete();
+      }
+    }
+  }
+}

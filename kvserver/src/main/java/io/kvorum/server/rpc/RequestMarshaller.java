@@ -1,0 +1,196 @@
+package io.kvorum.server.rpc;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.DiscardUnknownFieldsParser;
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.Message;
+import com.google.protobuf.Parser;
+import com.google.protobuf.UnsafeByteOperations;
+import io.grpc.KnownLength;
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+import io.grpc.StatusException;
+import io.kvorum.replica.kv.RequestChecks;
+import io.kvorum.replica.kv.RequestChecks.Flaw;
+import io.kvorum.server.admission.CallAccount;
+import io.kvorum.server.rpc.RequestMarshaller.Decoded;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.Arrays;
+import java.util.function.Supplier;
+
+/// Decodes request messages and enforces the limits on their size and nesting. The error texts are
+/// those of etcd's gRPC library.
+///
+/// The bytes of a message are copied once, out of the transport's buffers. The keys and values of
+/// the decoded message are slices of that copy, and unknown fields are dropped. Both the copy and
+/// the objects ([DecodedSize]) are charged to the call before they are allocated.
+final class RequestMarshaller implements MethodDescriptor.Marshaller<Decoded<Message>> {
+  /// How deeply the protobuf messages of the deepest accepted transaction are nested: two levels
+  /// for each transaction (the transaction and the operation around it), and two for the innermost
+  /// operations. The parser refuses deeper messages, because it recurses.
+  static final int MAX_MESSAGE_LEVELS = 2 * RequestChecks.MAX_TXN_LEVELS + 2;
+
+  /// A call that was admitted can always send a message this small. Otherwise a client that is over
+  /// its share would lose its keep-alives and watches along with the requests that caused it.
+  private static final int SMALL_BYTES = 1 << 10;
+
+  private static final int ALLOWANCE_BYTES = 384;
+
+  private final DecodedSize size;
+  private final Parser<? extends Message> parser;
+  private final int maxBytes;
+
+  RequestMarshaller(Message prototype, int maxBytes) {
+    this.size = new DecodedSize(prototype.getDescriptorForType(), MAX_MESSAGE_LEVELS);
+    this.parser = DiscardUnknownFieldsParser.wrap(prototype.getParserForType());
+    this.maxBytes = maxBytes;
+  }
+
+  @Override
+  public Decoded<Message> parse(InputStream stream) {
+    CallAccount account = CallAccount.current();
+    if (stream instanceof KnownLength) {
+      return orFailure(() -> read(stream, account));
+    }
+    return orFailure(() -> deferred(readAll(stream, account), account));
+  }
+
+  private Decoded<Message> deferred(ByteString compressed, CallAccount account) {
+    return new Decoded.Compressed<>(
+        () ->
+            orFailure(
+                () -> {
+                  try (InputStream inflating = new BoundedGzipInputStream(compressed.newInput())) {
+                    ByteString bytes = readAll(inflating, account);
+                    return decode(bytes, bytes.size(), account);
+                  } finally {
+                    account.charge(-compressed.size());
+                  }
+                }));
+  }
+
+  /// @param chargedBytes what the call has been charged for `bytes`
+  private Decoded<Message> decode(ByteString bytes, long chargedBytes, CallAccount account)
+      throws IOException, StatusException {
+    long objectBytes = size.of(bytes);
+    if (!account.connection().couldAdmit(bytes.size() + objectBytes)) {
+      throw GrpcErrors.REQUEST_TOO_LARGE.asException();
+    }
+    charge(account, beyondAllowance(objectBytes));
+    return new Decoded.Message<>(parse(bytes), chargedBytes + beyondAllowance(objectBytes));
+  }
+
+  /// The charge for a call already covers one small message.
+  private static long beyondAllowance(long bytes) {
+    return Math.max(0, bytes - ALLOWANCE_BYTES);
+  }
+
+  private interface Step {
+    Decoded<Message> run() throws IOException, StatusException;
+  }
+
+  private static Decoded<Message> orFailure(Step step) {
+    try {
+      return step.run();
+    } catch (StatusException e) {
+      return new Decoded.Unreadable<>(e.getStatus());
+    } catch (InvalidProtocolBufferException e) {
+      return new Decoded.Unreadable<>(unreadable(e));
+    } catch (IOException e) {
+      return new Decoded.Unreadable<>(
+          Status.INTERNAL.withDescription("grpc: request could not be read").withCause(e));
+    }
+  }
+
+  private Decoded<Message> read(InputStream stream, CallAccount account)
+      throws IOException, StatusException {
+    int length = stream.available();
+    if (length > maxBytes) {
+      throw tooLarge(length).asException();
+    }
+    charge(account, beyondAllowance(length));
+    byte[] bytes = new byte[length];
+    int read = stream.readNBytes(bytes, 0, length);
+    return decode(
+        UnsafeByteOperations.unsafeWrap(bytes, 0, read), beyondAllowance(length), account);
+  }
+
+  /// Reads a stream of unknown length. The buffer is charged as it grows.
+  private ByteString readAll(InputStream stream, CallAccount account)
+      throws IOException, StatusException {
+    byte[] bytes = {};
+    int length = 0;
+    while (length == bytes.length) {
+      if (length > maxBytes) {
+        throw tooLarge(length).asException();
+      }
+      int capacity = (int) Math.min(Math.max(2L * length, SMALL_BYTES), maxBytes + 1L);
+      charge(account, capacity - length);
+      bytes = Arrays.copyOf(bytes, capacity);
+      length += stream.readNBytes(bytes, length, capacity - length);
+    }
+    account.charge(length - bytes.length);
+    return ByteString.copyFrom(bytes, 0, length);
+  }
+
+  private static void charge(CallAccount account, long bytes) throws StatusException {
+    if (bytes <= SMALL_BYTES) {
+      account.charge(bytes);
+    } else if (!account.tryCharge(bytes)) {
+      throw GrpcErrors.TOO_MANY_REQUESTS.asException();
+    }
+  }
+
+  private Message parse(ByteString bytes) throws InvalidProtocolBufferException {
+    CodedInputStream input = bytes.newCodedInput();
+    input.enableAliasing(true);
+    input.setRecursionLimit(MAX_MESSAGE_LEVELS);
+    Message message = parser.parseFrom(input);
+    input.checkLastTagWas(0);
+    return message;
+  }
+
+  private Status tooLarge(int bytes) {
+    return Status.RESOURCE_EXHAUSTED.withDescription(
+        "grpc: received message larger than max (%d vs. %d)".formatted(bytes, maxBytes));
+  }
+
+  private static Status unreadable(InvalidProtocolBufferException e) {
+    String text = String.valueOf(e.getMessage());
+    if (text.contains("too many levels of nesting")) {
+      return GrpcErrors.statusOf(Flaw.TOO_MANY_OPERATIONS);
+    }
+    return Status.INTERNAL.withDescription("grpc: error unmarshalling request: " + text);
+  }
+
+  /// Only a client in the same process needs this method, because a server never writes requests.
+  @Override
+  public InputStream stream(Decoded<Message> request) {
+    return switch (request) {
+      case Decoded.Message<Message>(var message, var chargedBytes) ->
+          new ByteArrayInputStream(message.toByteArray());
+      case Decoded.Compressed<Message>(var inflate) -> stream(inflate.get());
+      case Decoded.Unreadable<Message>(var status) -> throw status.asRuntimeException();
+    };
+  }
+
+  /// The result of decoding a request message. A marshaller cannot end a call with a status of its
+  /// own, so it passes the status on to the handler of the call.
+  public sealed interface Decoded<T> {
+    /// A decoded message.
+    ///
+    /// @param chargedBytes what the call has been charged for the message
+    record Message<T>(T message, long chargedBytes) implements Decoded<T> {}
+
+    /// The message is still compressed.
+    ///
+    /// @param inflate inflates and decodes it, which is too slow for an event loop
+    record Compressed<T>(Supplier<Decoded<T>> inflate) implements Decoded<T> {}
+
+    /// The message could not be decoded. `status` tells the client why.
+    record Unreadable<T>(Status status) implements Decoded<T> {}
+  }
+}

@@ -1,0 +1,176 @@
+package io.kvorum.server.watch;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.CodedOutputStream;
+import io.grpc.Drainable;
+import io.grpc.KnownLength;
+import io.kvorum.mvcc.watch.WatchEvent;
+import io.kvorum.mvcc.watch.WatchMessage;
+import io.kvorum.server.net.CallStream;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.io.UncheckedIOException;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// One encoded `WatchResponse`. It shares the encoded bytes of its events with all other responses
+/// that contain them. These bytes are copied only once, into the transport's buffer. Used by one
+/// thread.
+///
+/// ```
+/// head                                    the response without events, as protobuf encodes it
+/// per event:  5a  varint length  body  [previous]
+/// ```
+final class WatchFrame extends InputStream
+    implements KnownLength, Drainable, CallStream.PartialMessage {
+  /// The size of the largest gRPC message.
+  static final int MAX_BYTES = Integer.MAX_VALUE;
+
+  /// Field 11, length-delimited.
+  private static final int EVENT_TAG = (11 << 3) | 2;
+
+  private final ByteString head;
+  private final List<WatchEvent> events;
+  private final boolean withPrevious;
+  private final long sizeBytes;
+  private final long pendingKeyValues;
+
+  /// Set only if an in-process transport reads this stream instead of draining it.
+  private @Nullable InputStream bytes;
+
+  WatchFrame(ByteString head, List<WatchEvent> events, boolean withPrevious) {
+    this(head, events, withPrevious, head.size() + elementBytes(events, withPrevious), 0);
+  }
+
+  private WatchFrame(
+      ByteString head,
+      List<WatchEvent> events,
+      boolean withPrevious,
+      long sizeBytes,
+      long pendingKeyValues) {
+    this.head = head;
+    this.events = events;
+    this.withPrevious = withPrevious;
+    this.sizeBytes = sizeBytes;
+    this.pendingKeyValues = pendingKeyValues;
+  }
+
+  static WatchFrame withoutEvents(ByteString head) {
+    return new WatchFrame(head, List.of(), false);
+  }
+
+  /// Returns the beginning of a response whose events are written directly to the HTTP/2 stream.
+  /// This frame tells gRPC the length of the whole response, including its events, but contains
+  /// only the head.
+  static WatchFrame beginning(ByteString head, WatchMessage.ManyEvents message) {
+    return new WatchFrame(
+        head,
+        List.of(),
+        false,
+        head.size() + message.events().elementBytes(),
+        keyValues(message.events().count(), message.to().withPrevious()));
+  }
+
+  /// Returns the beginning of this response. The caller must write [#elements()] after it.
+  WatchFrame beginning() {
+    return new WatchFrame(
+        head, List.of(), false, sizeBytes, keyValues(events.size(), withPrevious));
+  }
+
+  private static long keyValues(long events, boolean withPrevious) {
+    return withPrevious ? 2 * events : events;
+  }
+
+  @Override
+  public long pendingKeyValues() {
+    return pendingKeyValues;
+  }
+
+  /// The size of the whole response. It can be sent only if this is at most [#MAX_BYTES].
+  long sizeBytes() {
+    return sizeBytes;
+  }
+
+  /// Returns how many bytes the events take in a response.
+  private static long elementBytes(List<WatchEvent> events, boolean withPrevious) {
+    long bytes = 0;
+    for (WatchEvent event : events) {
+      bytes += event.elementSize(withPrevious);
+    }
+    return bytes;
+  }
+
+  /// Returns the events, encoded as in a response.
+  byte[] elements() {
+    try {
+      return encodedEvents();
+    } catch (IOException e) {
+      throw new UncheckedIOException("writing to an array does no I/O", e);
+    }
+  }
+
+  private byte[] encodedEvents() throws IOException {
+    byte[] bytes = new byte[Math.toIntExact(elementBytes(events, withPrevious))];
+    CodedOutputStream out = CodedOutputStream.newInstance(bytes);
+    for (WatchEvent event : events) {
+      out.writeUInt32NoTag(EVENT_TAG);
+      out.writeUInt32NoTag(event.size(withPrevious));
+      out.writeRawBytes(event.body());
+      if (withPrevious) {
+        out.writeRawBytes(event.previous());
+      }
+    }
+    out.checkNoSpaceLeft();
+    return bytes;
+  }
+
+  @Override
+  public int drainTo(OutputStream target) throws IOException {
+    head.writeTo(target);
+    for (WatchEvent event : events) {
+      target.write(EVENT_TAG);
+      writeVarint(event.size(withPrevious), target);
+      event.body().writeTo(target);
+      if (withPrevious) {
+        event.previous().writeTo(target);
+      }
+    }
+    return (int) sizeBytes;
+  }
+
+  private static void writeVarint(int value, OutputStream target) throws IOException {
+    int rest = value;
+    while (rest >= 0x80) {
+      target.write((rest & 0x7f) | 0x80);
+      rest >>>= 7;
+    }
+    target.write(rest);
+  }
+
+  @Override
+  public int available() throws IOException {
+    return bytes == null ? (int) sizeBytes : bytes.available();
+  }
+
+  @Override
+  public int read() throws IOException {
+    return readable().read();
+  }
+
+  @Override
+  public int read(byte[] target, int offset, int length) throws IOException {
+    return readable().read(target, offset, length);
+  }
+
+  private InputStream readable() throws IOException {
+    if (bytes == null) {
+      ByteArrayOutputStream all = new ByteArrayOutputStream((int) sizeBytes);
+      drainTo(all);
+      bytes = new ByteArrayInputStream(all.toByteArray());
+    }
+    return bytes;
+  }
+}

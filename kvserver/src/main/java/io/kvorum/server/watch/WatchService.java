@@ -1,0 +1,121 @@
+package io.kvorum.server.watch;
+
+import io.grpc.BindableService;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerCall;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.ServiceDescriptor;
+import io.kvorum.mvcc.watch.WatchHub;
+import io.kvorum.proto.etcd.WatchGrpc;
+import io.kvorum.proto.etcd.WatchRequest;
+import io.kvorum.replica.auth.AuthState;
+import io.kvorum.server.admission.ReadBudget;
+import io.kvorum.server.config.MemberConfig;
+import io.kvorum.server.net.EventLoops;
+import io.kvorum.server.rpc.AccessControl;
+import io.kvorum.server.rpc.ResponseHeaders;
+import io.kvorum.server.rpc.StreamReader;
+import java.io.InputStream;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.LongSupplier;
+
+/// Serves etcd's Watch API (spec/api.md §3.3). The [WatchHub] serves each call on the event loop of
+/// its connection.
+///
+/// The service does not extend the generated base class, because it sends responses that share the
+/// encoded bytes of their events ([WatchFrame]).
+public final class WatchService implements BindableService {
+  private static final MethodDescriptor<WatchRequest, WatchFrame> WATCH =
+      WatchGrpc.getWatchMethod().toBuilder(
+              WatchGrpc.getWatchMethod().getRequestMarshaller(), new FrameMarshaller())
+          .build();
+
+  final WatchHub hub;
+  final WatchAnswers answers;
+  final ProgressTimers timers;
+  final PacedWrites.Patience patience;
+  final ReadBudget budget;
+  final AccessControl access;
+  private final EventLoops loops;
+  private final Set<WatchCall> open = ConcurrentHashMap.newKeySet();
+  private Optional<AuthState> judgedBy = Optional.empty(); // owned by the thread that ticks
+
+  /// How responses are sent.
+  ///
+  /// @param fragmentBytes see [WatchAnswers]
+  /// @param budget the memory for the large responses of all calls
+  public record Sending(int fragmentBytes, PacedWrites.Patience patience, ReadBudget budget) {
+    public static Sending of(MemberConfig.Requests requests, LongSupplier nanoClock) {
+      return new Sending(
+          requests.sizes().watchFragmentBytes(),
+          PacedWrites.Patience.USUAL,
+          new ReadBudget(ReadBudget.Limits.ofWatches(requests.watchMemoryBytes()), nanoClock));
+    }
+  }
+
+  public WatchService(
+      WatchHub hub,
+      ResponseHeaders headers,
+      EventLoops loops,
+      ProgressTimers timers,
+      Sending sending,
+      AccessControl access) {
+    this.hub = hub;
+    this.answers = new WatchAnswers(headers, sending.fragmentBytes());
+    this.loops = loops;
+    this.timers = timers;
+    this.patience = sending.patience();
+    this.budget = sending.budget();
+    this.access = access;
+  }
+
+  @Override
+  public ServerServiceDefinition bindService() {
+    ServiceDescriptor generated = WatchGrpc.getServiceDescriptor();
+    ServiceDescriptor descriptor =
+        ServiceDescriptor.newBuilder(generated.getName())
+            .setSchemaDescriptor(generated.getSchemaDescriptor())
+            .addMethod(WATCH)
+            .build();
+    return ServerServiceDefinition.builder(descriptor).addMethod(WATCH, this::start).build();
+  }
+
+  private ServerCall.Listener<WatchRequest> start(
+      ServerCall<WatchRequest, WatchFrame> call, Metadata headers) {
+    StreamReader reader = StreamReader.ofCurrentCall(access);
+    WatchCall started = new WatchCall(call, headers, this, reader, loops.current());
+    open.add(started);
+    return started;
+  }
+
+  void ended(WatchCall call) {
+    open.remove(call);
+  }
+
+  /// Ends the watchers whose clients have lost the right to read their keys, and the calls that
+  /// keep others waiting for memory. Called a few times per second, by one thread.
+  public void tick() {
+    budget.tick();
+    Optional<AuthState> now = Optional.of(access.state());
+    if (!now.equals(judgedBy)) {
+      judgedBy = now;
+      open.forEach(WatchCall::judgeAgain);
+    }
+  }
+
+  /// Passes frames on as they are, because they are already encoded.
+  private static final class FrameMarshaller implements MethodDescriptor.Marshaller<WatchFrame> {
+    @Override
+    public InputStream stream(WatchFrame frame) {
+      return frame;
+    }
+
+    @Override
+    public WatchFrame parse(InputStream stream) {
+      throw new UnsupportedOperationException("a server reads no responses");
+    }
+  }
+}

@@ -1,0 +1,330 @@
+package io.kvorum.server.admission;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kvorum.replica.ManualClock;
+import io.kvorum.server.admission.ReadBudget.Refusal;
+import io.kvorum.server.admission.ReadBudget.Reservation;
+import io.kvorum.server.admission.ReadBudget.Size;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SplittableRandom;
+import org.junit.jupiter.api.Test;
+
+class ReadBudgetTest {
+  private static final ReadBudget.Limits LIMITS =
+      new ReadBudget.Limits(100, 50, 2, Duration.ofSeconds(10), Duration.ofSeconds(30), 10);
+
+  private final ManualClock clock = new ManualClock();
+  private final ReadBudget budget = new ReadBudget(LIMITS, clock);
+  private final List<String> told = new ArrayList<>();
+  private final ClientBudget clients = new ClientBudget(1L << 30, 100_000);
+  private final CallAccount alice = callOf("alice");
+  private final CallAccount bob = callOf("bob");
+
+  @Test
+  void backlogOfOneClient_anotherArrives_goesNextButOne() {
+    Reservation first = reserve("first", 100);
+    Reservation second = reserve("second", 100);
+    Reservation other = reserve(bob, "other", 100);
+    first.release();
+    reserve("third", 100);
+    reserve(bob, "last", 100).release();
+
+    second.release();
+    other.release();
+
+    assertThat(told).containsSubsequence("second granted", "other granted", "third granted");
+  }
+
+  @Test
+  void queueFull_anotherClientArrives_displacesTheLongestBacklog() {
+    reserve("a", 100);
+    reserve("b", 1);
+    reserve("c", 1);
+
+    reserve(bob, "other", 1);
+
+    assertThat(told).containsExactly("a granted", "c refused Overloaded[]");
+  }
+
+  @Test
+  void sortedResponses_heapUsedUp_wait() {
+    budget.reserve(alice, new Size(10, 30), new Listener("first"));
+
+    budget.reserve(alice, new Size(10, 30), new Listener("second"));
+    budget.reserve(alice, new Size(10, 51), new Listener("third"));
+
+    assertThat(told)
+        .containsExactly("first granted", "third refused NeverFits[bytes=51, limitBytes=50]");
+  }
+
+  @Test
+  void unreadResponse_anotherWaitsForTwoSeconds_isPreempted() {
+    reserve("unread", 100);
+    alice.connection().chargeBuffer(1 << 20);
+    reserve(bob, "other", 1);
+
+    clock.advance(Duration.ofSeconds(2));
+    budget.tick();
+
+    assertThat(told).containsExactly("unread granted", "unread overdue");
+  }
+
+  @Test
+  void hugeResponse_readerPauses_isPreemptedEarlyOnlyForAnotherTenant() {
+    ReadBudget large = new ReadBudget(ReadBudget.Limits.ofBytes(400 << 20), clock);
+    var _ = large.reserve(alice, new Size(200 << 20, 0), new Listener("paused"));
+    alice.connection().chargeBuffer(1 << 20);
+    var _ = large.reserve(alice, new Size(300 << 20, 0), new Listener("own"));
+
+    clock.advance(Duration.ofSeconds(10));
+    large.tick();
+    assertThat(told).containsExactly("paused granted");
+    var _ = large.reserve(bob, new Size(300 << 20, 0), new Listener("other"));
+    large.tick();
+
+    assertThat(told).containsExactly("paused granted", "paused overdue");
+  }
+
+  @Test
+  void responseBeingRead_anotherWaits_isNotPreempted() {
+    reserve("slow", 50);
+    alice.connection().chargeBuffer(10 << 20);
+    reserve(bob, "other", 51);
+
+    for (int second = 0; second < 8; second++) {
+      alice.connection().chargeBuffer(-(1 << 20));
+      clock.advance(Duration.ofSeconds(1));
+      budget.tick();
+    }
+
+    assertThat(told).containsExactly("slow granted");
+  }
+
+  @Test
+  void headOfTheQueueIsStuckBehindASlowReader_anotherResponseFits_overtakesIt() {
+    reserve("slow", 50);
+    reserve("stuck", 80);
+    reserve(bob, "other", 30);
+
+    clock.advance(Duration.ofSeconds(1));
+    budget.tick();
+
+    assertThat(told).containsExactly("slow granted", "other granted");
+  }
+
+  @Test
+  void oneResponseHoldsMostOfTheBudget_anotherClientWaitsForFourSeconds_isPreempted() {
+    reserve("huge", 95);
+    reserve(bob, "other", 30);
+
+    clock.advance(Duration.ofSeconds(4));
+    budget.tick();
+
+    assertThat(told).containsExactly("huge granted", "huge overdue");
+  }
+
+  @Test
+  void oneUserHoldsAllOnTwoConnections_anotherWaitsForFourSeconds_oldestIsPreempted() {
+    reserve("oldest", 50);
+    reserve(callOf("alice"), "newest", 50);
+    reserve(bob, "other", 1);
+
+    clock.advance(Duration.ofSeconds(4));
+    budget.tick();
+
+    assertThat(told).containsExactly("oldest granted", "newest granted", "oldest overdue");
+  }
+
+  @Test
+  void budgetUsedUp_released_isGivenToTheNextInLine() {
+    Reservation first = reserve("first", 60);
+    Reservation second = reserve("second", 70);
+    reserve("third", 30);
+    assertThat(told).as("the third must not pass the second").containsExactly("first granted");
+
+    first.release();
+    assertThat(told).containsExactly("first granted", "second granted", "third granted");
+    assertThat(budget.reservedBytes()).isEqualTo(100);
+
+    second.release();
+    assertThat(budget.reservedBytes()).isEqualTo(30);
+  }
+
+  @Test
+  void answerLargerThanTheBudget_requested_isRefusedImmediately() {
+    reserve("whole", 100);
+
+    budget.reserve(alice, new Size(101, 1), new Listener("more"));
+
+    assertThat(told)
+        .containsExactly("whole granted", "more refused NeverFits[bytes=101, limitBytes=100]");
+  }
+
+  /// An answer of 1,000 bytes may hold memory for 130 s: 30 s of grace, and 100 s at 10 bytes per
+  /// second.
+  @Test
+  void threeAnswersInSlices_requested_thirdWaitsForTheFirstTwo() {
+    for (String name : List.of("first", "second", "third")) {
+      var _ = reserve(name, 1_000);
+    }
+    assertThat(told).containsExactly("first granted", "second granted");
+
+    clock.advance(Duration.ofSeconds(129));
+    budget.tick();
+
+    assertThat(told)
+        .containsExactly("first granted", "second granted", "third refused Overloaded[]");
+  }
+
+  @Test
+  void queueFull_nextAnswer_isRefused() {
+    reserve("a", 100);
+    reserve("b", 1);
+    reserve("c", 1);
+
+    reserve("d", 1);
+
+    assertThat(told).containsExactly("a granted", "d refused Overloaded[]");
+    assertThat(budget.waitingCount()).isEqualTo(2);
+  }
+
+  @Test
+  void waitingRequest_timeLimitPasses_isRefused() {
+    reserve("holder", 100);
+    reserve("early", 1);
+    clock.advance(Duration.ofSeconds(4));
+    reserve("late", 1);
+    clock.advance(Duration.ofSeconds(6));
+
+    budget.tick();
+
+    assertThat(told).containsExactly("holder granted", "early refused Overloaded[]");
+    assertThat(budget.waitingCount()).isEqualTo(1);
+  }
+
+  /// The small answer fits as soon as the large one before it has been refused.
+  @Test
+  void waitingRequest_previousOneTimesOut_isGranted() {
+    reserve("holder", 60);
+    reserve("large", 90);
+    clock.advance(Duration.ofSeconds(5));
+    reserve("small", 40);
+    clock.advance(Duration.ofSeconds(5));
+
+    budget.tick();
+
+    assertThat(told)
+        .containsExactly("holder granted", "large refused Overloaded[]", "small granted");
+  }
+
+  @Test
+  void waitingRequest_released_leavesTheQueue() {
+    Reservation holder = reserve("holder", 100);
+    Reservation gone = reserve("gone", 80);
+    reserve("next", 20);
+
+    gone.release();
+    assertThat(told).containsExactly("holder granted");
+    holder.release();
+
+    assertThat(told).containsExactly("holder granted", "next granted");
+    assertThat(budget.reservedBytes()).isEqualTo(20);
+  }
+
+  @Test
+  void reservation_releasedTwice_countsOnce() {
+    Reservation twice = reserve("twice", 40);
+    reserve("other", 50);
+
+    twice.release();
+    twice.release();
+
+    assertThat(budget.reservedBytes()).isEqualTo(50);
+  }
+
+  /// An answer of 100 bytes may hold memory for 40 s: 30 s of grace, and 10 s at 10 bytes per
+  /// second.
+  @Test
+  void heldReservation_graceAndSendingTimePass_isOverdue() {
+    reserve("slow", 100);
+
+    clock.advance(Duration.ofSeconds(39));
+    budget.tick();
+    assertThat(told).containsExactly("slow granted");
+    clock.advance(Duration.ofSeconds(1));
+    budget.tick();
+
+    assertThat(told).containsExactly("slow granted", "slow overdue");
+    assertThat(budget.reservedBytes()).as("until its call has ended").isEqualTo(100);
+  }
+
+  @Test
+  void randomUse_always_staysWithinTheBudgetAndEndsEmpty() {
+    ReadBudget wide =
+        new ReadBudget(
+            new ReadBudget.Limits(1000, 0, 50, Duration.ofSeconds(10), Duration.ofSeconds(30), 10),
+            clock);
+    SplittableRandom random = new SplittableRandom(11);
+    List<Reservation> open = new ArrayList<>();
+
+    for (int step = 0; step < 20_000; step++) {
+      if (open.isEmpty() || random.nextInt(5) < 3) {
+        open.add(
+            wide.reserve(
+                callOf("user" + random.nextInt(4)),
+                new Size(1 + random.nextInt(1000), 0),
+                new Listener("r" + step)));
+      } else {
+        open.remove(random.nextInt(open.size())).release();
+      }
+      clock.advance(Duration.ofMillis(random.nextInt(200)));
+      wide.tick();
+      assertThat(wide.reservedBytes()).isBetween(0L, 1000L);
+      assertThat(wide.waitingCount()).isLessThanOrEqualTo(50);
+    }
+    open.forEach(Reservation::release);
+
+    assertThat(wide.reservedBytes()).isZero();
+    assertThat(wide.waitingCount()).isZero();
+  }
+
+  private Reservation reserve(String name, long bytes) {
+    return reserve(alice, name, bytes);
+  }
+
+  private Reservation reserve(CallAccount call, String name, long bytes) {
+    return budget.reserve(call, new Size(bytes, 0), new Listener(name));
+  }
+
+  private CallAccount callOf(String user) {
+    ConnectionAccount connection = clients.open("10.0.0.1", () -> {});
+    connection.authenticate(user);
+    return connection.openCall();
+  }
+
+  private final class Listener implements ReadBudget.Holder {
+    private final String name;
+
+    Listener(String name) {
+      this.name = name;
+    }
+
+    @Override
+    public void granted(Reservation reservation) {
+      told.add(name + " granted");
+    }
+
+    @Override
+    public void refused(Refusal refusal) {
+      told.add(name + " refused " + refusal);
+    }
+
+    @Override
+    public void overdue() {
+      told.add(name + " overdue");
+    }
+  }
+}

@@ -1,0 +1,33 @@
+package io.kvorum.server.lease;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kvorum.lease.LeaseId;
+import io.kvorum.replica.LeaseOutcomes;
+import io.kvorum.replica.ManualClock;
+import io.kvorum.replica.ManualLoop;
+import java.time.Duration;
+import org.junit.jupiter.api.Test;
+
+class FairLessorTest {
+  private final ManualClock clock = new ManualClock();
+  private final ManualLoop loop = new ManualLoop();
+  private final ScriptedLessor leader = new ScriptedLessor();
+  private final FairLessor lessor = new FairLessor(leader, Duration.ofSeconds(7), clock);
+
+  @Test
+  void allPlacesHeldByStuckKeepAlives_aMomentPasses_nextOneIsSent() {
+    for (int i = 0; i < 1_024; i++) {
+      lessor.keepAlive(new LeaseId(13), loop, new LeaseOutcomes<>());
+    }
+    lessor.keepAlive(new LeaseId(7), loop, new LeaseOutcomes<>());
+    loop.runAll();
+    assertThat(leader.waitingCount()).isEqualTo(1_024);
+
+    clock.advance(Duration.ofMillis(200));
+    lessor.tick(clock.getAsLong());
+    loop.runAll();
+
+    assertThat(leader.waitingCount()).isEqualTo(1_025);
+  }
+}

@@ -1,0 +1,59 @@
+package io.kvorum.server.net;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+@Timeout(60)
+class ClientEventLoopTest {
+  private final NettyEventLoops loops = NettyEventLoops.start(1);
+  private final ClientEventLoop loop = (ClientEventLoop) loops.group().next();
+  private final AtomicInteger backlogDone = new AtomicInteger();
+  private final CompletableFuture<Integer> backlogDoneBefore = new CompletableFuture<>();
+
+  @AfterEach
+  void stop() {
+    loops.close();
+  }
+
+  @Test
+  void backlogOfWriteResults_ordinaryTaskArrives_overtakesIt() throws Exception {
+    loop.execute(
+        () -> {
+          for (int i = 0; i < 1_000; i++) {
+            loop.writes.execute(backlogDone::incrementAndGet);
+          }
+          loop.execute(() -> backlogDoneBefore.complete(backlogDone.get()));
+        });
+
+    assertThat(backlogDoneBefore.get()).isLessThan(3);
+  }
+
+  @Test
+  void backlogOfOrdinaryTasks_keepAliveArrives_overtakesIt() throws Exception {
+    loop.execute(
+        () -> {
+          for (int i = 0; i < 1_000; i++) {
+            loop.execute(backlogDone::incrementAndGet);
+          }
+          loop.liveness.execute(() -> backlogDoneBefore.complete(backlogDone.get()));
+        });
+
+    assertThat(backlogDoneBefore.get()).isLessThan(3);
+  }
+
+  @Test
+  void sleepingLoop_anotherThreadAddsTasks_wakesUpForEach() throws Exception {
+    loop.submit(() -> {}).sync(); // starts the thread
+
+    for (int i = 0; i < 5_000; i++) {
+      CompletableFuture.runAsync(backlogDone::incrementAndGet, loop.writes).get();
+    }
+
+    assertThat(backlogDone).hasValue(5_000);
+  }
+}

@@ -1,0 +1,91 @@
+package io.kvorum.server.net;
+
+import com.google.protobuf.ByteString;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
+
+/// A handler that does what the path says:
+///
+/// ```
+/// /size    answers the length of the body
+/// /lines   sends each line of the body back as soon as it has come
+/// /flood   sends bytes for as long as they are wanted
+/// /stream  begins an answer and sends nothing
+/// /wait    does not answer, and reads nothing
+/// /socket  like /lines, over a WebSocket
+/// /hello   says hello over a WebSocket
+/// others   answered with 200, whatever the body
+/// ```
+final class HttpEcho implements HttpExchange.Handler {
+  private static final ByteString PIECE = ByteString.copyFrom(new byte[10_000]);
+
+  /// The newest exchange of `/wait`.
+  final CompletableFuture<HttpExchange> waiting = new CompletableFuture<>();
+
+  /// Done once an exchange has ended before its answer was complete.
+  final CompletableFuture<String> cancelled = new CompletableFuture<>();
+
+  /// Bytes that `/flood` has sent.
+  final AtomicLong flooded = new AtomicLong();
+
+  @Override
+  public void handle(HttpExchange exchange) {
+    exchange.onCancel(() -> cancelled.complete(exchange.request().path()));
+    switch (exchange.request().path()) {
+      case "/size" ->
+          exchange
+              .body()
+              .read(
+                  bytes -> {
+                    if (exchange.body().hasEnded()) {
+                      exchange.send(HttpAnswer.text(200, bytes.remaining() + " bytes;"));
+                    }
+                  });
+      case "/lines" -> echoLines(exchange);
+      case "/flood" -> {
+        exchange.begin(200, List.of());
+        exchange.onReady(() -> flood(exchange));
+        flood(exchange);
+      }
+      case "/stream" -> exchange.begin(200, List.of());
+      case "/wait" -> waiting.complete(exchange);
+      case "/socket", "/hello" -> {
+        if (!exchange.openWebSocket("Bearer")) {
+          exchange.send(HttpAnswer.text(400, "no WebSocket\n"));
+        } else if (exchange.request().path().equals("/socket")) {
+          echoLines(exchange);
+        } else {
+          exchange.send(HttpAnswer.text(200, "hello"));
+        }
+      }
+      default -> exchange.send(HttpAnswer.text(200, "ok\n"));
+    }
+  }
+
+  private static void echoLines(HttpExchange exchange) {
+    exchange.begin(200, List.of());
+    exchange.body().read(bytes -> nextLine(exchange, bytes));
+  }
+
+  private static void nextLine(HttpExchange exchange, ByteBuffer bytes) {
+    for (int i = 0; i < bytes.limit(); i++) {
+      if (bytes.get(i) == '\n') {
+        exchange.write(ByteString.copyFrom(bytes, i + 1));
+        exchange.body().read(more -> nextLine(exchange, more));
+        return;
+      }
+    }
+    if (exchange.body().hasEnded()) {
+      exchange.end();
+    }
+  }
+
+  private void flood(HttpExchange exchange) {
+    while (exchange.isReady()) {
+      exchange.write(PIECE);
+      flooded.addAndGet(PIECE.size());
+    }
+  }
+}

@@ -1,0 +1,58 @@
+package io.kvorum.server.rpc;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.Descriptors.FileDescriptor;
+import io.grpc.health.v1.HealthCheckRequest;
+import io.grpc.reflection.v1.ServerReflectionRequest;
+import io.kvorum.proto.election.CampaignRequest;
+import io.kvorum.proto.etcd.RangeRequest;
+import io.kvorum.proto.lock.LockRequest;
+import io.kvorum.replica.auth.RequiredAccess;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/// Every method that is served needs a decision who may call it. A method that comes with a new
+/// version of the API fails here until it has one.
+class CallRuleTest {
+  private static final List<FileDescriptor> SERVED =
+      List.of(
+          RangeRequest.getDescriptor().getFile(),
+          LockRequest.getDescriptor().getFile(),
+          CampaignRequest.getDescriptor().getFile(),
+          HealthCheckRequest.getDescriptor().getFile(),
+          ServerReflectionRequest.getDescriptor().getFile(),
+          io.grpc.reflection.v1alpha.ServerReflectionRequest.getDescriptor().getFile());
+
+  @Test
+  void methodsOfAllServedServices_lookedUp_haveARule() {
+    List<String> methods = SERVED.stream().flatMap(CallRuleTest::methodsOf).toList();
+
+    assertThat(methods).hasSizeGreaterThan(52);
+    assertThat(methods).noneMatch(method -> CallRule.of(method) == CallRule.MISSING);
+  }
+
+  private static Stream<String> methodsOf(FileDescriptor file) {
+    return file.getServices().stream()
+        .flatMap(service -> service.getMethods().stream())
+        .map(method -> method.getService().getFullName() + "/" + method.getName());
+  }
+
+  /// A client must learn what has happened, even if it has lost its rights meanwhile.
+  @Test
+  void answers_leaving_areJudgedUnlessSomethingHasChanged() {
+    assertThat(CallRule.of("etcdserverpb.Maintenance/HashKV").atAnswer())
+        .isEqualTo(RequiredAccess.ROOT);
+    assertThat(CallRule.of("etcdserverpb.Cluster/MemberList").atAnswer())
+        .isEqualTo(RequiredAccess.ANY_USER);
+    assertThat(CallRule.of("etcdserverpb.Cluster/MemberRemove").atAnswer())
+        .isEqualTo(RequiredAccess.NOTHING);
+  }
+
+  @Test
+  void unknownMethod_lookedUp_isForNobody() {
+    assertThat(CallRule.of("etcdserverpb.KV/Anything")).isEqualTo(CallRule.MISSING);
+    assertThat(CallRule.MISSING.atArrival()).isEqualTo(RequiredAccess.MEMBERS_ONLY);
+  }
+}

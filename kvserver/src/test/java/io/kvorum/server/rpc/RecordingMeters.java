@@ -1,0 +1,38 @@
+package io.kvorum.server.rpc;
+
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.concurrent.CopyOnWriteArrayList;
+
+/// Meters that record what is reported to them.
+public final class RecordingMeters implements CallMeters {
+  public final Set<String> methods = new ConcurrentSkipListSet<>();
+  public final List<String> events = new CopyOnWriteArrayList<>();
+
+  @Override
+  public MethodMeter of(String type, String service, String method) {
+    methods.add(service + "/" + method + " " + type);
+    return new MethodMeter() {
+      @Override
+      public void started() {
+        events.add(method + " started");
+      }
+
+      @Override
+      public void received() {
+        events.add(method + " received");
+      }
+
+      @Override
+      public void sent() {
+        events.add(method + " sent");
+      }
+
+      @Override
+      public void handled(String code, long nanos) {
+        events.add(method + " handled " + code);
+      }
+    };
+  }
+}

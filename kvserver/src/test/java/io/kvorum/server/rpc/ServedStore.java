@@ -1,0 +1,491 @@
+package io.kvorum.server.rpc;
+
+import com.google.protobuf.ByteString;
+import io.grpc.BindableService;
+import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.Server;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.netty.NettyChannelBuilder;
+import io.grpc.netty.NettyServerBuilder;
+import io.grpc.stub.AbstractStub;
+import io.grpc.stub.MetadataUtils;
+import io.kvorum.backup.StoreBackups;
+import io.kvorum.mvcc.ApplyBatch;
+import io.kvorum.mvcc.LeaseRecord;
+import io.kvorum.mvcc.MvccStore;
+import io.kvorum.mvcc.StoreOptions;
+import io.kvorum.mvcc.WriteTxn;
+import io.kvorum.proto.etcd.AlarmMember;
+import io.kvorum.proto.etcd.Member;
+import io.kvorum.raft.RoleKind;
+import io.kvorum.raft.membership.ConfigChange;
+import io.kvorum.raft.membership.MemberId;
+import io.kvorum.raft.node.Leadership;
+import io.kvorum.raft.node.RaftStatus;
+import io.kvorum.replica.ManualClock;
+import io.kvorum.replica.auth.Passwords;
+import io.kvorum.replica.auth.SimpleTokens;
+import io.kvorum.replica.limits.RequestSizes;
+import io.kvorum.replica.maintenance.KeyHashes;
+import io.kvorum.replica.maintenance.StorageQuota;
+import io.kvorum.replica.membership.LeadershipMoves;
+import io.kvorum.replica.membership.Reconfiguration;
+import io.kvorum.replica.membership.ReconfigurationChecks;
+import io.kvorum.replica.peer.Connections;
+import io.kvorum.replica.proto.storage.ClusterVersion;
+import io.kvorum.replica.proto.storage.Membership;
+import io.kvorum.replica.read.LinearizableReads;
+import io.kvorum.replica.read.ReadFailure;
+import io.kvorum.replica.state.ClusterState;
+import io.kvorum.server.admission.FairExecutor;
+import io.kvorum.server.admission.ReadBudget;
+import io.kvorum.server.auth.AuthService;
+import io.kvorum.server.auth.Authenticator;
+import io.kvorum.server.cluster.ClusterService;
+import io.kvorum.server.kv.Compactions;
+import io.kvorum.server.kv.KvReads;
+import io.kvorum.server.kv.KvService;
+import io.kvorum.server.kv.LargeReads;
+import io.kvorum.server.kv.LeaseKeyReads;
+import io.kvorum.server.kv.PairBuffers;
+import io.kvorum.server.kv.RangeStreams;
+import io.kvorum.server.kv.ReadThreads;
+import io.kvorum.server.lease.LeaseService;
+import io.kvorum.server.lease.ScriptedLessor;
+import io.kvorum.server.maintenance.MaintenanceService;
+import io.kvorum.server.maintenance.SnapshotDownloads;
+import io.kvorum.server.maintenance.StatusReport;
+import io.kvorum.server.maintenance.StoreChores;
+import io.kvorum.server.net.EventLoops;
+import io.netty.channel.EventLoopGroup;
+import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.nio.NioIoHandler;
+import io.netty.channel.socket.nio.NioServerSocketChannel;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.Random;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+
+/// Serves the client API on a loopback port from a real store. The rest of the member is scripted,
+/// and the test writes directly to the store.
+public final class ServedStore implements AutoCloseable {
+  static final int MAX_REQUEST_BYTES = 1_572_864;
+  static final int MAX_TXN_OPERATIONS = 128;
+  public static final MemberId MEMBER = new MemberId(17);
+  public static final MemberId LEADER = new MemberId(18);
+  public static final List<Member> MEMBERS =
+      List.of(
+          Member.newBuilder().setID(17).setName("here").addPeerURLs("http://127.0.0.1:1").build(),
+          Member.newBuilder().setID(-5).setName("largest id").build());
+  public static final long MIN_TTL_SECONDS = 2;
+  public static final long CLUSTER = 23;
+  public static final long TERM = 5;
+  public static final long QUOTA_BYTES = 1_000_000;
+  private static final int BCRYPT_COST = 4; // the fastest
+
+  public final ManualClock clock = new ManualClock();
+  public final ScriptedCommands commands = new ScriptedCommands();
+  public final AtomicInteger confirmations = new AtomicInteger();
+  public final AtomicInteger defragmentations = new AtomicInteger();
+  public final ScriptedLessor lessor = new ScriptedLessor();
+  final RecordingMeters meters = new RecordingMeters();
+  final LeaderRequiredStreams streams;
+  public volatile boolean leaderKnown = true;
+  public volatile boolean learner;
+  public volatile RoleKind role = RoleKind.FOLLOWER;
+  private final MemberStanding standing = new Standing();
+  private final Connections connections = new Connections(System::nanoTime);
+  public volatile List<AlarmMember> alarms = List.of();
+  public volatile Optional<String> version = Optional.of("3.7.0");
+  public final ReadBudget budget;
+  public final PairBuffers buffers = new PairBuffers();
+  public final MvccStore store;
+  final ExecutorService pool = Executors.newFixedThreadPool(4);
+  final Executor threads = new FairExecutor(pool, System::nanoTime);
+
+  /// The callers for which range streams read their chunks.
+  public final Queue<Caller> streamReaders = new ConcurrentLinkedQueue<>();
+
+  final SimpleTokens tokens = new SimpleTokens(Duration.ofMinutes(5), clock);
+  final AccessControl access;
+  private final ConfirmedReads confirmed;
+  public final KeyHashes hashes;
+  public final SnapshotDownloads snapshots;
+  public final ResponseHeaders headers = new ResponseHeaders(CLUSTER, MEMBER, () -> TERM);
+
+  private final EventLoopGroup group =
+      new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
+  private final ExecutorService backups = Executors.newCachedThreadPool();
+  private final Server server;
+  private final ManagedChannel channel;
+  private volatile Optional<ReadFailure> readFailure = Optional.empty();
+
+  /// What the member applies while a read waits to be confirmed.
+  public volatile Runnable applyBeforeReads = () -> {};
+
+  public volatile boolean hasTooManyLeases;
+
+  private final AtomicLong quotaUsedBytes = new AtomicLong();
+
+  public static ServedStore in(Path directory) throws IOException {
+    return new ServedStore(directory, ReadBudget.Limits.ofBytes(256L << 20));
+  }
+
+  public ServedStore(Path directory, ReadBudget.Limits limits) throws IOException {
+    this.budget = new ReadBudget(limits, clock);
+    this.store =
+        MvccStore.open(directory, StoreOptions.defaults().withNativeBudgetBytes(64L << 20));
+
+    this.confirmed = new ConfirmedReads(this::whenReady, standing, loops());
+    this.access = new AccessControl(store, tokens, false, confirmed);
+    this.hashes = new KeyHashes(store, KeyHashes.Compactions.IGNORED, Throwable::printStackTrace);
+    this.snapshots =
+        new SnapshotDownloads(
+            new StoreBackups(store, Files.createDirectories(directory.resolveSibling("tmp"))),
+            backups,
+            loops(),
+            clock,
+            _ -> {});
+    this.streams = new LeaderRequiredStreams(() -> leaderKnown, loops());
+    this.server =
+        serve(
+            new ClientServices(
+                    new RequestSizes(MAX_REQUEST_BYTES),
+                    standing,
+                    streams,
+                    new CallStart(access, this::whenReady, loops()),
+                    threads,
+                    meters,
+                    clock)
+                .bind(services()));
+    this.channel = newChannel();
+  }
+
+  private Server serve(List<ServerServiceDefinition> services) throws IOException {
+    return NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
+        .bossEventLoopGroup(group)
+        .workerEventLoopGroup(group)
+        .channelType(NioServerSocketChannel.class)
+        .directExecutor()
+        .maxInboundMessageSize(8 << 20)
+        .addStreamTracerFactory(ClientServices.resets())
+        .addServices(services)
+        .build()
+        .start();
+  }
+
+  private List<BindableService> services() {
+    Writes writes = writes();
+    return List.of(
+        kvService(writes),
+        new LeaseService(
+            writes,
+            lessor,
+            headers,
+            access,
+            loops(),
+            new LeaseService.LeaseGrants(MIN_TTL_SECONDS, new Random(7), () -> hasTooManyLeases),
+            new LeaseService.KeyScans(new LeaseKeyReads(access, largeReads()), threads, threads)),
+        new ClusterService(
+            () -> MEMBERS,
+            new Reconfiguration(MEMBER, ReconfigurationChecks.OFF, 1, this::cluster, connections),
+            writes,
+            confirmed,
+            headers,
+            () -> 1_700_000_000),
+        new MaintenanceService(
+            writes,
+            new StatusReport(
+                store,
+                new StorageQuota(QUOTA_BYTES, quotaUsedBytes::get),
+                this::raftStatus,
+                standing,
+                this::cluster,
+                "3.7.4"),
+            new StoreChores(
+                store, hashes, snapshots, Runnable::run, defragmentations::incrementAndGet),
+            new LeadershipMoves(
+                MEMBER, new FakeRaft(), this::cluster, connections, Duration.ofMillis(50)),
+            headers,
+            loops()),
+        new AuthService(
+            writes,
+            confirmed,
+            headers,
+            access,
+            new Authenticator(
+                writes,
+                access,
+                headers,
+                loops(),
+                new Passwords(threads, BCRYPT_COST),
+                Optional.empty())));
+  }
+
+  /// Returns the scripted alarms, members and version as if they were in the store.
+  private ClusterState cluster() {
+    var raised = io.kvorum.replica.proto.storage.Alarms.newBuilder().setVersion(1);
+    for (AlarmMember alarm : alarms) {
+      raised.addAlarms(
+          io.kvorum.replica.proto.storage.Alarm.newBuilder()
+              .setMemberId(alarm.getMemberID())
+              .setType(alarm.getAlarm()));
+    }
+    Membership.Builder membership = Membership.newBuilder().setVersion(1);
+    for (Member member : MEMBERS) {
+      membership.addMembers(
+          io.kvorum.replica.proto.storage.Member.newBuilder()
+              .setId(member.getID())
+              .setName(member.getName())
+              .addAllPeerUrls(member.getPeerURLsList())
+              .setLearner(member.getIsLearner()));
+    }
+    Map<String, ByteString> facts = new TreeMap<>();
+    facts.put("alarms", raised.build().toByteString());
+    facts.put("membership", membership.build().toByteString());
+    version.ifPresent(
+        reached ->
+            facts.put(
+                "cluster-version",
+                ClusterVersion.newBuilder()
+                    .setVersion(1)
+                    .setClusterVersion(reached)
+                    .setFeatureLevel(1)
+                    .build()
+                    .toByteString()));
+    return ClusterState.stored(fact -> Optional.ofNullable(facts.get(fact)));
+  }
+
+  /// Reports the scripted status and never transfers the leadership.
+  private final class FakeRaft implements Leadership {
+    @Override
+    public RaftStatus status() {
+      return raftStatus();
+    }
+
+    @Override
+    public Map<MemberId, Long> matchedIndexes() {
+      return Map.of();
+    }
+
+    @Override
+    public boolean isDiskStalled(MemberId member) {
+      return false;
+    }
+
+    @Override
+    public boolean proposeChange(long token, ConfigChange change, ByteString payload) {
+      return false;
+    }
+
+    @Override
+    public boolean transferLeadership(long token, MemberId target) {
+      return true;
+    }
+  }
+
+  private final class Standing implements MemberStanding {
+    @Override
+    public boolean knowsLeader() {
+      return leaderKnown;
+    }
+
+    @Override
+    public boolean isLearner() {
+      return learner;
+    }
+  }
+
+  private RaftStatus raftStatus() {
+    return new RaftStatus(
+        MEMBER,
+        role,
+        TERM,
+        leaderKnown ? Optional.of(LEADER) : Optional.empty(),
+        1_000,
+        1_001,
+        store.appliedIndex());
+  }
+
+  private KvService kvService(Writes writes) {
+    KvReads reads =
+        new KvReads(
+            confirmed,
+            headers,
+            largeReads(),
+            new RangeStreams(
+                access,
+                read -> threads.execute(() -> readFor(Caller.ofCurrentCall(), read)),
+                headers,
+                loops(),
+                budget,
+                MAX_REQUEST_BYTES),
+            _ -> {});
+    Compactions compactions =
+        new Compactions(
+            writes, headers, loops(), () -> store.compactPhysically(store.compactedRevision()));
+    return new KvService(MAX_TXN_OPERATIONS, writes, reads, compactions);
+  }
+
+  private LargeReads largeReads() {
+    return new LargeReads(access, new ReadThreads(threads, threads, threads), budget, buffers);
+  }
+
+  private void readFor(Caller caller, Runnable read) {
+    streamReaders.add(caller);
+    read.run();
+  }
+
+  Writes writes() {
+    return new Writes(
+        commands,
+        new StorageQuota(QUOTA_BYTES, quotaUsedBytes::get),
+        headers,
+        loops(),
+        MEMBER,
+        access);
+  }
+
+  /// Sets how many bytes the quota counts as stored.
+  public void quotaUsed(long bytes) {
+    quotaUsedBytes.set(bytes);
+  }
+
+  EventLoops loops() {
+    return group::next;
+  }
+
+  private void whenReady(
+      Executor loop, LinearizableReads.Need need, LinearizableReads.Callback callback) {
+    loop.execute(
+        () -> {
+          confirmations.incrementAndGet();
+          applyBeforeReads.run();
+          readFailure.ifPresentOrElse(callback::failed, callback::ready);
+        });
+  }
+
+  public void failReads(ReadFailure failure) {
+    readFailure = Optional.of(failure);
+  }
+
+  public ManagedChannel channel() {
+    return channel;
+  }
+
+  /// Makes the calls of a stub for a user.
+  public <S extends AbstractStub<S>> S as(String user, S stub) {
+    Metadata metadata = new Metadata();
+    metadata.put(Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER), tokenOf(user));
+    return stub.withInterceptors(MetadataUtils.newAttachHeadersInterceptor(metadata));
+  }
+
+  /// Issues a token for a user.
+  public String tokenOf(String user) {
+    tokens.issued(user, SimpleTokens.hashOf(user), 1);
+    return SimpleTokens.token(user, 1);
+  }
+
+  /// Opens another connection.
+  public ManagedChannel newChannel() {
+    return NettyChannelBuilder.forAddress(server.getListenSockets().getFirst())
+        .usePlaintext()
+        .directExecutor()
+        .maxInboundMessageSize(Integer.MAX_VALUE)
+        .build();
+  }
+
+  /// Applies one log entry.
+  public void apply(Consumer<ApplyBatch> entry) {
+    ApplyBatch batch = store.newBatch();
+    entry.accept(batch);
+    batch.commit(store.appliedIndex() + 1, TERM);
+  }
+
+  public long write(Consumer<WriteTxn> command) {
+    apply(
+        batch -> {
+          WriteTxn txn = batch.write();
+          command.accept(txn);
+          txn.end();
+        });
+    return store.head();
+  }
+
+  public long put(String key, ByteString value) {
+    return write(txn -> txn.put(ByteString.copyFromUtf8(key), value, 0));
+  }
+
+  public long put(String key, String value) {
+    return put(key, ByteString.copyFromUtf8(value));
+  }
+
+  /// Grants a lease, and attaches keys to it. Returns the revision of the keys.
+  public long lease(long id, String... keys) {
+    apply(batch -> batch.putLease(new LeaseRecord(id, 60, 60_000, 1)));
+    return write(
+        txn -> {
+          for (String key : keys) {
+            txn.put(ByteString.copyFromUtf8(key), ByteString.EMPTY, id);
+          }
+        });
+  }
+
+  public void compact(long revision) {
+    apply(batch -> batch.compact(revision));
+  }
+
+  /// Waits until the read threads have finished all tasks that they have received.
+  public void awaitRangeThreads() {
+    CountDownLatch all = new CountDownLatch(4);
+    for (int i = 0; i < 4; i++) {
+      threads.execute(
+          () -> {
+            all.countDown();
+            await(all);
+          });
+    }
+    await(all);
+  }
+
+  public static void await(CountDownLatch latch) {
+    try {
+      if (!latch.await(20, TimeUnit.SECONDS)) {
+        throw new AssertionError("the latch was not released in time");
+      }
+    } catch (InterruptedException e) {
+      throw new AssertionError("interrupted", e);
+    }
+  }
+
+  @Override
+  public void close() {
+    channel.shutdownNow();
+    server.shutdownNow();
+    group.shutdownGracefully(0, 1, TimeUnit.SECONDS).awaitUninterruptibly();
+    pool.shutdownNow();
+    pool.close();
+    hashes.close();
+    backups.shutdownNow();
+    backups.close();
+    store.close();
+  }
+}

@@ -1,0 +1,95 @@
+package io.kvorum.server.rpc;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kvorum.server.admission.CallAccount;
+import io.kvorum.server.net.CallStream;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
+import org.junit.jupiter.api.Test;
+
+class UnaryDeadlineTest {
+  private final List<String> events = new ArrayList<>();
+  private Runnable tick = () -> {};
+  private final CallAccount account = CallAccount.current();
+  private boolean hasResponded;
+  private final UnaryDeadline deadline =
+      new UnaryDeadline(new FakeStream(), () -> hasResponded, () -> events.add("timed out"));
+
+  @Test
+  void requestNeverCompleted_fourTicksPass_timesOut() {
+    pass(3);
+    assertThat(events).isEmpty();
+    pass(1);
+
+    assertThat(events).containsExactly("timed out");
+  }
+
+  @Test
+  void serverStillWorking_manyTicksPass_isLeftAlone() {
+    deadline.requestArrived();
+
+    pass(100);
+
+    assertThat(events).isEmpty();
+  }
+
+  @Test
+  void responseNotRead_fourTicksPass_isReset() {
+    deadline.requestArrived();
+    hasResponded = true;
+
+    pass(3);
+    assertThat(events).isEmpty();
+    pass(5);
+
+    assertThat(events).containsExactly("reset");
+  }
+
+  @Test
+  void largeResponseBeingRead_manyTicksPass_isLeftToTheReadBudget() {
+    deadline.requestArrived();
+    hasResponded = true;
+    account.connection().prepay(200 << 20);
+
+    pass(10);
+
+    assertThat(events).isEmpty();
+  }
+
+  private void pass(int ticks) {
+    for (int i = 0; i < ticks; i++) {
+      tick.run();
+    }
+  }
+
+  private final class FakeStream implements CallStream {
+    @Override
+    public CallAccount account() {
+      return account;
+    }
+
+    @Override
+    public void write(byte[] bytes, Runnable taken, Runnable gone) {
+      taken.run();
+    }
+
+    @Override
+    public void reset() {
+      events.add("reset");
+    }
+
+    @Override
+    public Future<?> after(Duration delay, Runnable action) {
+      return new FutureTask<>(action, true);
+    }
+
+    @Override
+    public void onTick(Runnable action) {
+      tick = action;
+    }
+  }
+}

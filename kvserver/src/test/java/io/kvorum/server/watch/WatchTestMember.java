@@ -1,0 +1,191 @@
+package io.kvorum.server.watch;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import io.grpc.ManagedChannel;
+import io.grpc.netty.NettyChannelBuilder;
+import io.kvorum.mvcc.ApplyBatch;
+import io.kvorum.mvcc.ChangeSet;
+import io.kvorum.mvcc.KeyRange;
+import io.kvorum.mvcc.MvccStore;
+import io.kvorum.mvcc.StoreOptions;
+import io.kvorum.mvcc.WriteTxn;
+import io.kvorum.mvcc.watch.WatchHub;
+import io.kvorum.mvcc.watch.WatchLimits;
+import io.kvorum.raft.membership.MemberId;
+import io.kvorum.replica.auth.SimpleTokens;
+import io.kvorum.replica.limits.RequestSizes;
+import io.kvorum.replica.membership.ListenUrl;
+import io.kvorum.server.admission.ReadBudget;
+import io.kvorum.server.config.MemberConfig;
+import io.kvorum.server.net.ClientPort;
+import io.kvorum.server.net.HttpAnswer;
+import io.kvorum.server.net.ListenPoint;
+import io.kvorum.server.net.NettyEventLoops;
+import io.kvorum.server.net.PortFailure;
+import io.kvorum.server.net.PortLimits;
+import io.kvorum.server.rpc.AccessControl;
+import io.kvorum.server.rpc.ClientServices;
+import io.kvorum.server.rpc.ConfirmedReads;
+import io.kvorum.server.rpc.FixedStanding;
+import io.kvorum.server.rpc.ResponseHeaders;
+import java.net.InetSocketAddress;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
+
+/// A store, a watch hub and the watch service on a real port. The test itself applies the writes.
+final class WatchTestMember implements AutoCloseable {
+  static final int MAX_REQUEST_BYTES = 1_572_864;
+  static final long CLUSTER_ID = 0xcafe;
+  static final long MEMBER_ID = 0xbeef;
+  static final long TERM = 7;
+  private static final Duration PATIENCE = Duration.ofSeconds(60);
+
+  private static final PortLimits LIMITS =
+      new PortLimits(
+          1_000,
+          64L << 20,
+          1_000,
+          2 << 20,
+          new MemberConfig.KeepAlive(Duration.ofSeconds(5), Duration.ofHours(2), Duration.ZERO),
+          new MemberConfig.SocketReuse(false, false),
+          Duration.ofSeconds(10),
+          Duration.ofMillis(100));
+
+  private final NettyEventLoops loops = NettyEventLoops.start(2);
+  private final ExecutorService workers = Executors.newFixedThreadPool(2);
+  private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
+  private final MvccStore store;
+  private final WatchHub hub;
+  private final ClientPort port;
+
+  WatchTestMember(Path directory, Duration progressInterval) throws PortFailure {
+    this(directory, progressInterval, PacedWrites.Patience.USUAL);
+  }
+
+  WatchTestMember(Path directory, Duration progressInterval, PacedWrites.Patience patience)
+      throws PortFailure {
+    store = MvccStore.open(directory, StoreOptions.defaults().withNativeBudgetBytes(16L << 20));
+    hub = new WatchHub(store, WatchLimits.STANDARD, workers, System::nanoTime);
+    WatchService service =
+        new WatchService(
+            hub,
+            new ResponseHeaders(CLUSTER_ID, new MemberId(MEMBER_ID), () -> TERM),
+            loops,
+            new ProgressTimers(timer, () -> 0.5, progressInterval),
+            new WatchService.Sending(
+                new RequestSizes(MAX_REQUEST_BYTES).watchFragmentBytes(),
+                patience,
+                new ReadBudget(ReadBudget.Limits.ofWatches(32 << 20), System::nanoTime)),
+            new AccessControl(
+                store,
+                new SimpleTokens(PATIENCE, System::nanoTime),
+                false,
+                new ConfirmedReads(
+                    (loop, _, callback) -> loop.execute(callback::ready),
+                    new FixedStanding(true, false),
+                    loops)));
+    port =
+        ClientPort.open(
+            LIMITS,
+            loops,
+            Optional.empty(),
+            List.of(
+                new ListenPoint(
+                    new ListenUrl(ListenUrl.Scheme.HTTP, "127.0.0.1", 0, "http://127.0.0.1:0"),
+                    new ListenPoint.GrpcCalls(
+                        List.of(service.bindService()),
+                        List.of(),
+                        List.of(ClientServices.resets()),
+                        UnaryOperator.identity()),
+                    exchange -> exchange.send(HttpAnswer.text(404, "")))));
+  }
+
+  ManagedChannel connect() {
+    return NettyChannelBuilder.forAddress((InetSocketAddress) port.addresses().getFirst())
+        .usePlaintext()
+        .maxInboundMessageSize(Integer.MAX_VALUE)
+        .build();
+  }
+
+  /// Waits until `count` events have been handed to streams.
+  void awaitSentEvents(int count) {
+    await(() -> hub.counts().sentEvents() >= count);
+  }
+
+  /// Waits until no read of the store is open.
+  void awaitNothingOpen() {
+    await(() -> store.openReads() == 0);
+  }
+
+  private static void await(BooleanSupplier fact) {
+    long begunNanos = System.nanoTime();
+    while (!fact.getAsBoolean()) {
+      assertThat(System.nanoTime() - begunNanos).isLessThan(PATIENCE.toNanos());
+      Thread.onSpinWait();
+    }
+  }
+
+  WatchHub hub() {
+    return hub;
+  }
+
+  long put(String key, String value) {
+    return write(txn -> txn.put(ByteString.copyFromUtf8(key), ByteString.copyFromUtf8(value), 0));
+  }
+
+  long delete(String key) {
+    return write(txn -> txn.deleteRange(KeyRange.single(ByteString.copyFromUtf8(key)), false));
+  }
+
+  long write(Consumer<WriteTxn> command) {
+    ApplyBatch batch = store.newBatch();
+    WriteTxn txn = batch.write();
+    command.accept(txn);
+    txn.end();
+    publish(batch);
+    return store.head();
+  }
+
+  /// Applies an entry that changes no keys.
+  void apply(Consumer<ApplyBatch> entry) {
+    ApplyBatch batch = store.newBatch();
+    entry.accept(batch);
+    publish(batch);
+  }
+
+  void compact(long revision) {
+    ApplyBatch batch = store.newBatch();
+    batch.compact(revision);
+    publish(batch);
+    CompletableFuture<Void> gone = store.compactPhysically(revision);
+    while (!gone.isDone()) {
+      publish(store.newBatch()); // each commit purges some tombstones
+    }
+  }
+
+  private void publish(ApplyBatch batch) {
+    List<ChangeSet> changes = batch.commit(store.appliedIndex() + 1, TERM);
+    hub.publish(changes, store.head(), store.compactedRevision());
+  }
+
+  @Override
+  public void close() {
+    port.close();
+    loops.close();
+    hub.close();
+    workers.close();
+    timer.shutdownNow();
+    store.close();
+  }
+}
