@@ -44,7 +44,7 @@ class UpgradeTest {
   void buildNextVersion() throws IOException {
     Path original =
         Path.of(System.getProperty("kvorum.root", "."))
-            .resolve("kvserver/src/main/java/io/kvorum/server/command/FeatureLevel.java");
+            .resolve("replica/src/main/java/io/kvorum/replica/command/FeatureLevel.java");
     Path patch = Files.createDirectory(directory.resolve("patch"));
     Path source = patch.resolve(original.getFileName());
     Files.writeString(
