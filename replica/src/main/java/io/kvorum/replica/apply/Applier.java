@@ -8,6 +8,7 @@ import io.kvorum.replica.apply.ApplyInbox.Work;
 import io.kvorum.replica.auth.SimpleTokens;
 import io.kvorum.replica.lease.CommittedAhead;
 import io.kvorum.replica.lease.LeaseKeeper;
+import io.kvorum.replica.lease.LeaseTaskQueue;
 import io.kvorum.replica.lease.LocalLessor;
 import io.kvorum.replica.proposal.ApplyBacklog;
 import io.kvorum.replica.proposal.LoopTasks;
@@ -44,7 +45,7 @@ public final class Applier implements AutoCloseable {
   private final AppliedBatches batches;
   private final LeaseKeeper leases;
   private final Thread thread = Thread.ofPlatform().name("apply").unstarted(this::run);
-  private final Queue<ApplyInbox.Task> tasks = new ArrayDeque<>();
+  private final Queue<LeaseTaskQueue.Task> tasks = new ArrayDeque<>();
   private CommittedAhead ahead; // this and the following fields are owned by the thread
   private long sliceEndNanos;
   private long nextTickNanos;
