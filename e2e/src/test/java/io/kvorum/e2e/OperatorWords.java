@@ -11,12 +11,8 @@ import java.util.regex.Pattern;
 public final class OperatorWords {
   private static final Pattern STACK_TRACE = Pattern.compile(",\"stacktrace\":\".*");
 
-  /// Finds what only Java developers understand: records, class names, object identities,
-  /// constants, and addresses as Java prints them.
-  private static final Pattern JAVA =
-      Pattern.compile(
-          "[A-Z]\\w*\\[|Exception|(?:[a-z]\\w*\\.){2,}[A-Z]|<unresolved>|[\\s\"]/[0-9.]+:\\d"
-              + "|\\bOptional\\b|\\w@[0-9a-f]{5,}|\\b(?!ETCD_)[A-Z]{2,}_[A-Z]{2,}");
+  /// Matches the default `toString` of objects and of `Optional`.
+  private static final Pattern JAVA = Pattern.compile("\\bOptional\\b|\\w@[0-9a-f]{5,}");
 
   private OperatorWords() {}
 

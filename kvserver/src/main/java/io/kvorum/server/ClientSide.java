@@ -218,8 +218,6 @@ final class ClientSide implements AutoCloseable {
       port.close();
     }
     tls.ifPresent(Tls::close);
-    if (traces.isPresent()) {
-      traces.get().close();
-    }
+    traces.ifPresent(CallTraces::close);
   }
 }

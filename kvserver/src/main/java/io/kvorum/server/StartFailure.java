@@ -1,6 +1,6 @@
 package io.kvorum.server;
 
-import io.kvorum.server.config.Words;
+import io.kvorum.invariant.ErrorMessages;
 
 /// The member cannot start until an operator changes its configuration or environment. The message
 /// says what is wrong and, where it helps, how to change it; the causes say why.
@@ -10,7 +10,7 @@ public final class StartFailure extends Exception {
   }
 
   StartFailure(Throwable cause) {
-    super(Words.of(cause), cause);
+    super(ErrorMessages.of(cause), cause);
   }
 
   StartFailure(String message, Throwable cause) {

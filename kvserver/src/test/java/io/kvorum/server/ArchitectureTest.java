@@ -39,7 +39,6 @@ class ArchitectureTest {
     noClasses().should().dependOnClassesThat().resideInAPackage("org.rocksdb..").check(CLASSES);
   }
 
-  /// Members that trace no calls do not load these classes, so they need not load the library.
   @Test
   void openTelemetry_used_onlyByTheTraces() {
     noClasses()

@@ -4,8 +4,9 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.classic.spi.ThrowableProxy;
 import ch.qos.logback.classic.spi.ThrowableProxyUtil;
-import io.kvorum.server.config.Words;
-import java.nio.file.Path;
+import io.kvorum.invariant.ErrorMessages;
+import io.kvorum.server.config.GoDuration;
+import java.time.Duration;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
@@ -78,7 +79,7 @@ record LogLine(
     }
     if (event.getThrowableProxy() != null) {
       if (!hasError && event.getThrowableProxy() instanceof ThrowableProxy proxy) {
-        fields.add(new Field("error", truncate(Words.of(proxy.getThrowable()))));
+        fields.add(new Field("error", format(proxy.getThrowable())));
       }
       if (event.getLevel().isGreaterOrEqual(Level.ERROR)) {
         String trace = ThrowableProxyUtil.asString(event.getThrowableProxy());
@@ -88,18 +89,27 @@ record LogLine(
     return fields;
   }
 
-  /// Leaves numbers and booleans as they are, and turns everything else into text for operators.
+  /// Keeps the types that JSON can represent, and converts everything else to a bounded string.
   private static Object plain(KeyValuePair pair) {
     return switch (pair.value) {
       case null -> "";
       case Boolean flag -> flag;
       case Number number -> number;
-      case String text -> pair.key.equals("reason") ? Words.plain(truncate(text)) : truncate(text);
-      case Path path -> path.toString();
       case Collection<?> values ->
-          values.stream().limit(MAX_LIST_ELEMENTS).map(Words::of).map(LogLine::truncate).toList();
-      case Object other -> truncate(Words.of(other));
+          values.stream().limit(MAX_LIST_ELEMENTS).map(LogLine::format).toList();
+      case Object other -> format(other);
     };
+  }
+
+  private static String format(Object value) {
+    return truncate(
+        switch (value) {
+          case Throwable error -> ErrorMessages.of(error);
+          case Optional<?> optional -> optional.map(LogLine::format).orElse("none");
+          case Duration duration -> GoDuration.format(duration);
+          case Enum<?> constant -> constant.name().toLowerCase(Locale.ROOT).replace('_', ' ');
+          default -> value.toString();
+        });
   }
 
   private static String truncate(String text) {

@@ -11,11 +11,11 @@ import ch.qos.logback.core.encoder.EncoderBase;
 import ch.qos.logback.core.rolling.RollingFileAppender;
 import ch.qos.logback.core.rolling.SizeAndTimeBasedRollingPolicy;
 import ch.qos.logback.core.util.FileSize;
+import io.kvorum.invariant.ErrorMessages;
 import io.kvorum.raft.log.PrivateFiles;
 import io.kvorum.server.config.MemberConfig;
 import io.kvorum.server.config.MemberConfig.LogOutput;
 import io.kvorum.server.config.MemberConfig.LogRotation;
-import io.kvorum.server.config.Words;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -77,7 +77,7 @@ public final class LogSetup {
     try {
       createIfMissing(path);
     } catch (IOException e) {
-      throw new LogFailure("cannot write log output " + path + ": " + Words.of(e), e);
+      throw new LogFailure("cannot write log output " + path + ": " + ErrorMessages.of(e), e);
     }
   }
 

@@ -3,7 +3,7 @@ package io.kvorum.cli.server;
 import io.kvorum.cli.ctl.DnsCache;
 import io.kvorum.cli.logging.LogFailure;
 import io.kvorum.cli.logging.LogSetup;
-import io.kvorum.mvcc.rocks.NativeLibrary;
+import io.kvorum.invariant.ErrorMessages;
 import io.kvorum.replica.data.DataFailure;
 import io.kvorum.server.Member;
 import io.kvorum.server.StartFailure;
@@ -12,7 +12,6 @@ import io.kvorum.server.config.CommandLine;
 import io.kvorum.server.config.MemberConfig;
 import io.kvorum.server.config.Notice;
 import io.kvorum.server.config.ServerFlags;
-import io.kvorum.server.config.Words;
 import io.kvorum.server.net.NetworkMemory;
 import java.time.Duration;
 import java.util.List;
@@ -48,7 +47,6 @@ public final class ServerCommand {
         System.exit(1);
       }
       case CommandLine.Run(var config, var notices) -> {
-        NativeLibrary.loadEarly();
         setUpLogging(config.observation().logging());
         log.atInfo()
             .addKeyValue("args", ServerFlags.withoutSecrets(List.of(arguments)))
@@ -63,7 +61,7 @@ public final class ServerCommand {
     try {
       LogSetup.apply(logging);
     } catch (LogFailure e) {
-      System.err.println(Words.of(e));
+      System.err.println(ErrorMessages.of(e));
       System.exit(1);
     }
   }

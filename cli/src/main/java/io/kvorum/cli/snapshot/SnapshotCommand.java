@@ -13,13 +13,12 @@ import io.kvorum.cli.ctl.form.Form;
 import io.kvorum.cli.ctl.form.Forms;
 import io.kvorum.cli.ctl.form.NoSuchForm;
 import io.kvorum.cli.ctl.golang.BadText;
-import io.kvorum.mvcc.rocks.NativeLibrary;
+import io.kvorum.invariant.ErrorMessages;
 import io.kvorum.raft.log.LogOptions;
 import io.kvorum.replica.data.DataFailure;
 import io.kvorum.replica.data.Foundation;
 import io.kvorum.replica.membership.ListenUrl;
 import io.kvorum.server.config.InitialCluster;
-import io.kvorum.server.config.Words;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
@@ -123,7 +122,7 @@ public final class SnapshotCommand {
     } catch (NoSuchForm e) {
       return failed(UNSUPPORTED, String.valueOf(e.getMessage()));
     } catch (IOException | DataFailure e) {
-      return failed(FAILED, Words.of(e));
+      return failed(FAILED, ErrorMessages.of(e));
     }
   }
 
@@ -172,7 +171,6 @@ public final class SnapshotCommand {
     if (given.text("data-dir").isEmpty()) {
       throw new Failure(BAD_ARGUMENTS, "--data-dir must name the directory of a stopped member");
     }
-    NativeLibrary.loadEarly();
     Optional<Path> log =
         Optional.of(given.text("wal-dir")).filter(text -> !text.isEmpty()).map(Path::of);
     new OfflineBackup(Path.of(given.text("data-dir")), log)
@@ -195,7 +193,6 @@ public final class SnapshotCommand {
 
   private static void restore(Given given) throws IOException, DataFailure, Failure {
     Path file = file(given);
-    NativeLibrary.loadEarly();
     long raise = given.number("bump-revision");
     if (raise < 0 || raise > BackupRestore.MOST_RAISE) {
       throw new Failure(BAD_ARGUMENTS, "--bump-revision cannot be " + raise);

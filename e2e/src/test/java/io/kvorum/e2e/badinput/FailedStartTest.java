@@ -72,7 +72,8 @@ class FailedStartTest {
     assertThat(failureWith("--listen-peer-urls=http://" + server.endpoint()))
         .contains(
             "\"msg\":\"failed to start\"",
-            "\"error\":\"cannot listen on " + server.endpoint() + ": Address already in use\"");
+            "\"error\":\"cannot listen on ",
+            server.endpoint() + ": Address already in use\"");
   }
 
   @Test

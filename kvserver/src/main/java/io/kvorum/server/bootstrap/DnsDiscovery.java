@@ -1,12 +1,12 @@
 package io.kvorum.server.bootstrap;
 
 import io.kvorum.client.SrvRecord;
+import io.kvorum.invariant.ErrorMessages;
 import io.kvorum.replica.membership.ListenUrl;
 import io.kvorum.replica.membership.ListenUrl.Scheme;
 import io.kvorum.server.config.InitialCluster;
 import io.kvorum.server.config.MemberConfig.Discovery;
 import io.kvorum.server.config.MemberConfig.Identity;
-import io.kvorum.server.config.Words;
 import io.kvorum.server.logging.StartupWait;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
@@ -82,7 +82,7 @@ public final class DnsDiscovery {
       }
     } catch (NamingException e) {
       problems.add(
-          "error querying DNS SRV records for " + label + ": " + name + ": " + Words.of(e));
+          "error querying DNS SRV records for " + label + ": " + name + ": " + ErrorMessages.of(e));
     }
   }
 

@@ -1,5 +1,6 @@
 package io.kvorum.server.config;
 
+import io.kvorum.invariant.ErrorMessages;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -100,7 +101,7 @@ final class ConfigFile {
       }
       return tree == null ? Map.of() : tree;
     } catch (IOException | YamlEngineException e) {
-      throw unreadable(path, Words.of(e).lines().findFirst().orElse("unreadable"));
+      throw unreadable(path, ErrorMessages.of(e).lines().findFirst().orElse("unreadable"));
     }
   }
 

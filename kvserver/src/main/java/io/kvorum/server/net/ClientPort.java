@@ -10,8 +10,8 @@ import io.grpc.netty.NettyServerBuilder;
 import io.grpc.protobuf.services.HealthStatusManager;
 import io.grpc.protobuf.services.ProtoReflectionService;
 import io.grpc.protobuf.services.ProtoReflectionServiceV1;
+import io.kvorum.invariant.ErrorMessages;
 import io.kvorum.server.admission.ClientBudget;
-import io.kvorum.server.config.Words;
 import io.kvorum.server.tls.Tls;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
@@ -111,7 +111,8 @@ public final class ClientPort implements AutoCloseable {
       servers.add(builder.build().start());
     } catch (IOException e) {
       Throwable reason = e.getCause() == null ? e : e.getCause();
-      throw new PortFailure("cannot listen on " + point.url() + ": " + Words.of(reason), reason);
+      throw new PortFailure(
+          "cannot listen on " + point.url() + ": " + ErrorMessages.of(reason), reason);
     }
   }
 

@@ -45,8 +45,7 @@ import org.jspecify.annotations.Nullable;
 /// and so is each request within it. Their names and attributes are those that etcd gives them
 /// ([RequestSpans]).
 ///
-/// Only a member with `--enable-distributed-tracing` loads this class and the library. Safe for any
-/// thread.
+/// Thread-safe.
 public final class CallTraces implements ServerInterceptor, AutoCloseable {
   /// How long a member that stops waits for the collector to take the last spans.
   private static final long LAST_SPANS_SECONDS = 1;

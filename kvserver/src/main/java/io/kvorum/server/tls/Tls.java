@@ -1,8 +1,8 @@
 package io.kvorum.server.tls;
 
 import com.google.protobuf.ByteString;
+import io.kvorum.invariant.ErrorMessages;
 import io.kvorum.server.config.MemberConfig.TlsConfig;
-import io.kvorum.server.config.Words;
 import io.kvorum.server.tls.CertificateRule.Presenter;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler;
@@ -217,7 +217,7 @@ public final class Tls implements AutoCloseable {
     }
     return failure instanceof NotSslRecordException
         ? "the other end does not speak TLS"
-        : Words.of(failure);
+        : ErrorMessages.of(failure);
   }
 
   private void remember(Channel channel, Identified other, Credentials used) {
@@ -291,7 +291,7 @@ public final class Tls implements AutoCloseable {
       }
       lastFailure = Optional.empty();
     } catch (IOException | GeneralSecurityException | RuntimeException e) {
-      failed(Words.of(e));
+      failed(ErrorMessages.of(e));
     }
   }
 

@@ -8,30 +8,14 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.stream.Stream;
 import org.rocksdb.NativeLibraryLoader;
-import org.rocksdb.util.Environment;
 
 /// RocksDB's native code, unpacked from its jar into a directory that the operator has chosen.
 ///
 /// RocksDB always unpacks to the same file name, and would replace a file that another process is
 /// loading. So each load uses a directory of its own. It is deleted at once, because the loaded
 /// code stays in memory.
-public final class NativeLibrary {
+final class NativeLibrary {
   private NativeLibrary() {}
-
-  /// Starts to load the library if it is unpacked on `java.library.path`, and returns at once.
-  /// Linking takes 70 ms, in which a program that is going to open a store can do other work.
-  public static void loadEarly() {
-    Thread.ofPlatform().daemon().name("native-library").start(NativeLibrary::loadInstalled);
-  }
-
-  @SuppressWarnings("restricted") // native code, as all of RocksDB
-  private static void loadInstalled() {
-    try {
-      System.loadLibrary(Environment.getJniLibraryName("rocksdb"));
-    } catch (UnsatisfiedLinkError e) {
-      // It will be unpacked when it is needed.
-    }
-  }
 
   /// Loads the library unless this JVM has loaded it already.
   static void load(Path directory) {

@@ -1,0 +1,53 @@
+package io.kvorum.invariant;
+
+import java.net.UnknownHostException;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.FileSystemException;
+import java.nio.file.NoSuchFileException;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ExecutionException;
+import java.util.regex.Pattern;
+
+/// Formats exceptions as one-line messages for operators.
+public final class ErrorMessages {
+  /// Netty's native transport puts this in front of the operating system's message.
+  private static final Pattern SYSCALL_PREFIX = Pattern.compile("^\\w+\\(\\.\\.\\) failed[^:]*: ");
+
+  private ErrorMessages() {}
+
+  /// Joins the messages of an exception and its causes with colons, skipping repetitions.
+  public static String of(Throwable error) {
+    Throwable cause = error.getCause();
+    if (cause == null) {
+      return ownMessage(error);
+    }
+    if (error instanceof CompletionException || error instanceof ExecutionException) {
+      return of(cause);
+    }
+    String message = ownMessage(error);
+    String reason = of(cause);
+    if (reason.startsWith(message)) {
+      return reason;
+    }
+    return message.contains(reason) ? message : message + ": " + reason;
+  }
+
+  /// Some JDK exceptions have only a file or host name as their message. Adds what went wrong.
+  private static String ownMessage(Throwable error) {
+    String message = error.getMessage();
+    String type = error.getClass().getSimpleName();
+    if (message == null || message.isEmpty()) {
+      return type;
+    }
+    return switch (error) {
+      case UnknownHostException e -> "unknown host: " + message;
+      case FileSystemException e when e.getReason() != null -> message;
+      case NoSuchFileException e -> "no such file: " + message;
+      case AccessDeniedException e -> "access denied: " + message;
+      case FileAlreadyExistsException e -> "file already exists: " + message;
+      case FileSystemException e -> type + ": " + message;
+      default -> SYSCALL_PREFIX.matcher(message).replaceFirst("");
+    };
+  }
+}
