@@ -31,7 +31,7 @@ import org.slf4j.LoggerFactory;
 /// A program may run several members beside its own work. They share only what exists once per Java
 /// virtual machine: memory, logging and native libraries. A member never ends the process or
 /// changes its settings.
-public final class Member implements AutoCloseable {
+final class Member implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(Member.class);
   private static final LongSupplier CLOCK = System::nanoTime;
   private static final long TICK_MILLIS = 100;
@@ -61,7 +61,7 @@ public final class Member implements AutoCloseable {
   ///   closed
   /// @throws StartFailure if the settings or the environment do not allow a start; nothing is left
   ///   running
-  public static Member start(MemberConfig config, Consumer<Throwable> failed, Runnable removed)
+  static Member start(MemberConfig config, Consumer<Throwable> failed, Runnable removed)
       throws StartFailure {
     return start(config, new Lifetime(failed, removed));
   }

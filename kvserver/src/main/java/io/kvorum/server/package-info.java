@@ -1,21 +1,9 @@
-/// Builds, starts and stops one member of a cluster.
+/// Kvorum as a library. Start at [io.kvorum.server.KvorumServer].
 ///
-/// [io.kvorum.server.Member] builds all parts in order, so read it first. Each package below holds
-/// one capability and does not depend on this one.
+/// The public types of this package are the entire API. All subpackages are internal, even where
+/// their types are public, and may change in any release.
 ///
-/// Other programs can run members as well. This example starts a member and closes it when it has
-/// failed or was removed from its cluster:
-///
-/// ```java
-/// List<String> flags = List.of("--name=a", "--data-dir=/var/lib/a");
-/// if (ServerFlags.parse(flags, Map.of(), ServerFlags::defaultHost)
-///     instanceof CommandLine.Run(MemberConfig config, _)) {
-///   CompletableFuture<Void> end = new CompletableFuture<>();
-///   try (Member _ = Member.start(config, end::completeExceptionally, () -> end.complete(null))) {
-///     end.join();
-///   }
-/// }
-/// ```
+/// To read the implementation, start at `Member`, which assembles the components in order.
 @NullMarked
 package io.kvorum.server;
 

@@ -12,19 +12,17 @@ import io.grpc.StatusRuntimeException;
 import io.kvorum.proto.etcd.KVGrpc;
 import io.kvorum.proto.etcd.PutRequest;
 import io.kvorum.proto.etcd.RangeRequest;
-import io.kvorum.server.Member;
+import io.kvorum.server.KvorumServer;
 import io.kvorum.server.Ports;
 import io.kvorum.server.StartFailure;
-import io.kvorum.server.config.CommandLine;
-import io.kvorum.server.config.ServerFlags;
 import java.io.IOException;
+import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
@@ -88,26 +86,21 @@ class MembersInsideAProgramTest {
     assertThat(failures).isEmpty();
   }
 
-  private Member start(Place place, Place... founders) throws StartFailure {
-    String clientUrl = "http://127.0.0.1:" + place.clientPort;
-    List<String> cluster = new ArrayList<>();
+  private KvorumServer start(Place place, Place... founders) throws StartFailure {
+    Map<String, List<URI>> cluster = new TreeMap<>();
     for (Place founder : founders) {
-      cluster.add(founder.name + "=" + founder.peerUrl());
+      cluster.put(founder.name, List.of(URI.create(founder.peerUrl())));
     }
-    List<String> flags =
-        List.of(
-            "--name=" + place.name,
-            "--data-dir=" + directory.resolve(place.name),
-            "--listen-client-urls=" + clientUrl,
-            "--advertise-client-urls=" + clientUrl,
-            "--listen-peer-urls=" + place.peerUrl(),
-            "--initial-advertise-peer-urls=" + place.peerUrl(),
-            "--initial-cluster=" + String.join(",", cluster),
-            "--unsafe-no-fsync");
-    if (ServerFlags.parse(flags, Map.of(), Optional::empty) instanceof CommandLine.Run run) {
-      return Member.start(run.config(), failures::add, () -> failures.add(new AssertionError()));
-    }
-    throw new AssertionError("refused: " + flags);
+    return KvorumServer.builder()
+        .name(place.name)
+        .dataDir(directory.resolve(place.name))
+        .listenClientUrls(URI.create("http://127.0.0.1:" + place.clientPort))
+        .listenPeerUrls(URI.create(place.peerUrl()))
+        .initialCluster(cluster)
+        .unsafeNoFsync(true)
+        .onFailure(failures::add)
+        .onRemoval(() -> failures.add(new AssertionError("removed")))
+        .start();
   }
 
   private static <T> T ask(Place place, Function<ManagedChannel, T> request) {
@@ -133,10 +126,10 @@ class MembersInsideAProgramTest {
     Place two = Place.named("two");
 
     try (ExecutorService starting = Executors.newSingleThreadExecutor()) {
-      Callable<Member> second = () -> start(two, one, two);
-      Future<Member> other = starting.submit(second);
-      try (Member _ = start(one, one, two);
-          Member _ = other.get(PATIENCE.toSeconds(), TimeUnit.SECONDS)) {
+      Callable<KvorumServer> second = () -> start(two, one, two);
+      Future<KvorumServer> other = starting.submit(second);
+      try (KvorumServer _ = start(one, one, two);
+          KvorumServer _ = other.get(PATIENCE.toSeconds(), TimeUnit.SECONDS)) {
         assertThat(put(one)).isEqualTo(2);
         RangeRequest request = RangeRequest.newBuilder().setKey(KEY).build();
         long found = ask(two, it -> KVGrpc.newBlockingStub(it).range(request).getCount());
@@ -151,7 +144,7 @@ class MembersInsideAProgramTest {
     Place onItsDirectory = Place.named("one");
     Place onItsPort = new Place("two", one.clientPort, Ports.free());
 
-    try (Member _ = start(one, one)) {
+    try (KvorumServer _ = start(one, one)) {
       assertThatThrownBy(() -> start(onItsDirectory, onItsDirectory))
           .isInstanceOf(StartFailure.class)
           .hasMessageContaining("data directory is in use");
@@ -168,7 +161,7 @@ class MembersInsideAProgramTest {
   void diskOfOneBreaks_itsOwnerIsToldOnce_andCanCloseAndStartItAgain() throws Exception {
     Place one = Place.named("one");
     CompletableFuture<Throwable> unanswered = new CompletableFuture<>();
-    try (Member _ = start(one, one)) {
+    try (KvorumServer _ = start(one, one)) {
       assertThat(put(one)).isEqualTo(2);
 
       liveThreads().stream()
@@ -182,7 +175,7 @@ class MembersInsideAProgramTest {
     assertThat(unanswered.get(PATIENCE.toSeconds(), TimeUnit.SECONDS))
         .isInstanceOf(StatusRuntimeException.class);
 
-    try (Member _ = start(one, one)) {
+    try (KvorumServer _ = start(one, one)) {
       assertThat(put(one)).isGreaterThan(2);
     }
   }

@@ -71,7 +71,7 @@ class AccessControlTest {
 
   @BeforeEach
   void start() throws Exception {
-    member = new ServedMember(directory, "--bcrypt-cost=4");
+    member = new ServedMember(directory, builder -> builder.bcryptCost(4));
     client = member.channel(form);
     kv = KVGrpc.newBlockingStub(client);
     AuthBlockingStub auth = AuthGrpc.newBlockingStub(client);

@@ -86,7 +86,7 @@ class AnswerBeyondTheBudgetTest {
   }
 
   private ServedMember serve() throws Exception {
-    return new ServedMember(directory, "--kvorum-read-memory-bytes=" + BUDGET_BYTES);
+    return new ServedMember(directory, builder -> builder.readMemoryBytes(BUDGET_BYTES));
   }
 
   private static KVGrpc.KVBlockingStub client(Channel channel) {

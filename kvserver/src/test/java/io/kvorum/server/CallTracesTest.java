@@ -48,10 +48,12 @@ class CallTracesTest {
       try (ServedMember member =
           new ServedMember(
               directory,
-              "--enable-distributed-tracing",
-              "--distributed-tracing-address=" + collector.address(),
-              "--distributed-tracing-service-name=shop",
-              "--distributed-tracing-instance-id=n1")) {
+              builder ->
+                  builder.tracing(
+                      TracingOptions.defaults()
+                          .withAddress(collector.address())
+                          .withServiceName("shop")
+                          .withInstanceId("n1")))) {
         Channel traced =
             ClientInterceptors.intercept(
                 member.channel(), MetadataUtils.newAttachHeadersInterceptor(trace()));
@@ -87,8 +89,8 @@ class CallTracesTest {
     try (ServedMember member =
         new ServedMember(
             directory,
-            "--enable-distributed-tracing",
-            "--distributed-tracing-address=otel_collector:4317")) {
+            builder ->
+                builder.tracing(TracingOptions.defaults().withAddress("otel_collector:4317")))) {
       RangeRequest request = RangeRequest.newBuilder().setKey(KEY).build();
 
       assertThat(KVGrpc.newBlockingStub(member.channel()).range(request).getCount()).isZero();

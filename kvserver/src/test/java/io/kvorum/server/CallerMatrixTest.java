@@ -47,6 +47,7 @@ import io.kvorum.server.tls.TestAuthority;
 import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
 import java.io.IOException;
 import java.io.InputStream;
+import java.net.URI;
 import java.net.http.HttpClient;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -222,7 +223,7 @@ class CallerMatrixTest {
   private TestAuthority authority;
   private EmbeddedMember place;
   private int encryptedPort;
-  private Member member;
+  private KvorumServer member;
   private ManagedChannel plain;
   private JsonChannel json;
   private JsonChannel jsonWithCertificate;
@@ -235,17 +236,20 @@ class CallerMatrixTest {
     place = EmbeddedMember.in(directory, "alone");
     encryptedPort = Ports.free();
     member =
-        place.start(
-            List.of(place),
-            "--listen-client-urls=http://127.0.0.1:%d,https://127.0.0.1:%d"
-                .formatted(place.clientPort(), encryptedPort),
-            "--client-cert-auth",
-            "--cert-file=" + own.certificate(),
-            "--key-file=" + own.key(),
-            "--trusted-ca-file=" + authority.certificate(),
-            "--auth-token=jwt,sign-method=HS256,priv-key="
-                + Files.writeString(directory.resolve("secret"), SECRET),
-            "--bcrypt-cost=4");
+        place
+            .builder(List.of(place))
+            .listenClientUrls(
+                URI.create("http://127.0.0.1:" + place.clientPort()),
+                URI.create("https://127.0.0.1:" + encryptedPort))
+            .clientTls(
+                TlsOptions.of(own.certificate(), own.key())
+                    .withTrustedCa(authority.certificate())
+                    .withClientCertAuth(true))
+            .jwtTokens(
+                JwtOptions.of("HS256")
+                    .withPrivateKey(Files.writeString(directory.resolve("secret"), SECRET)))
+            .bcryptCost(4)
+            .start();
     plain = connect(place.clientPort(), InsecureChannelCredentials.create());
     json = new JsonChannel(HttpClient.newHttpClient(), "127.0.0.1:" + place.clientPort(), "");
     jsonWithCertificate =

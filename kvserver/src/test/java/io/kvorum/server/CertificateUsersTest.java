@@ -48,7 +48,7 @@ class CertificateUsersTest {
   private final List<ManagedChannel> channels = new ArrayList<>();
   private TestAuthority authority;
   private EmbeddedMember place;
-  private @Nullable Member member;
+  private @Nullable KvorumServer member;
 
   @BeforeEach
   void createAuthority() throws Exception {
@@ -59,19 +59,16 @@ class CertificateUsersTest {
   /// Starts a member that accepts certificates of the authority.
   private void start() throws Exception {
     TlsConfig.KeyPair server = authority.issue("server", "127.0.0.1");
-    start(
-        "--cert-file=" + server.certificate(),
-        "--key-file=" + server.key(),
-        "--trusted-ca-file=" + authority.certificate());
+    start(TlsOptions.of(server.certificate(), server.key()).withTrustedCa(authority.certificate()));
   }
 
-  private void start(String... encryption) throws Exception {
-    String url = "https://127.0.0.1:" + place.clientPort();
-    List<String> flags = new ArrayList<>(List.of(encryption));
-    flags.add("--listen-client-urls=" + url);
-    flags.add("--advertise-client-urls=" + url);
-    flags.add("--client-cert-auth");
-    member = place.start(List.of(place), flags.toArray(String[]::new));
+  private void start(TlsOptions tls) throws Exception {
+    member =
+        place
+            .builder(List.of(place))
+            .listenClientUrls(URI.create("https://127.0.0.1:" + place.clientPort()))
+            .clientTls(tls.withClientCertAuth(true))
+            .start();
     turnOn(AuthGrpc.newBlockingStub(connect("root")));
   }
 
@@ -214,7 +211,7 @@ class CertificateUsersTest {
   /// With `--auto-tls`, a member accepts every certificate, even one that its owner has made.
   @Test
   void certificateWithTheNameOfRoot_checkedByNobody_identifiesNobody() throws Exception {
-    start("--auto-tls");
+    start(TlsOptions.selfSigned());
 
     assertThat(refusal(connect("root"), "a")).isEqualTo("etcdserver: user name is empty");
   }

@@ -55,7 +55,7 @@ class ClientAdmissionTest {
 
   @BeforeEach
   void start() throws Exception {
-    served = new ServedMember(directory, "--bcrypt-cost=4");
+    served = new ServedMember(directory, builder -> builder.bcryptCost(4));
   }
 
   @AfterEach

@@ -7,6 +7,7 @@ import io.kvorum.server.config.MemberConfig.TlsConfig;
 import io.kvorum.server.tls.TestAuthority;
 import io.netty.pkitesting.CertificateBuilder;
 import io.netty.pkitesting.CertificateBuilder.Algorithm;
+import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -25,14 +26,15 @@ class Ed25519ClientTest {
         ca.issue("client", new CertificateBuilder().algorithm(Algorithm.ed25519));
     EmbeddedMember member = EmbeddedMember.in(directory, "alone");
     String url = "https://127.0.0.1:" + member.clientPort();
-    try (Member _ =
-            member.start(
-                List.of(member),
-                "--listen-client-urls=" + url,
-                "--cert-file=" + served.certificate(),
-                "--key-file=" + served.key(),
-                "--trusted-ca-file=" + ca.certificate(),
-                "--client-cert-auth");
+    try (KvorumServer _ =
+            member
+                .builder(List.of(member))
+                .listenClientUrls(URI.create(url))
+                .clientTls(
+                    TlsOptions.of(served.certificate(), served.key())
+                        .withTrustedCa(ca.certificate())
+                        .withClientCertAuth(true))
+                .start();
         Client client =
             Client.builder(url)
                 .callTimeout(Duration.ofMinutes(1))

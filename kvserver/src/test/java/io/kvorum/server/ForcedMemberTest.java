@@ -30,9 +30,7 @@ import io.kvorum.replica.data.MemberFiles;
 import io.kvorum.replica.proto.command.LogCommand;
 import io.kvorum.replica.proto.command.MemberChange;
 import io.kvorum.server.bootstrap.Bootstrapper;
-import io.kvorum.server.config.CommandLine;
 import io.kvorum.server.config.MemberConfig;
-import io.kvorum.server.config.ServerFlags;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -53,7 +51,6 @@ class ForcedMemberTest {
   private static final ByteString KEY = ByteString.copyFromUtf8("acknowledged elsewhere");
   private static final MemberId LEADER = new MemberId(0x5ead);
   private static final long ADDED = 70;
-  private static final String FORCE = "--force-new-cluster";
   private static final ChannelCredentials NO_TLS = InsecureChannelCredentials.create();
 
   @TempDir private Path directory;
@@ -68,22 +65,28 @@ class ForcedMemberTest {
     peerUrl = "http://127.0.0.1:" + Ports.free();
   }
 
-  private MemberConfig config(String... flags) {
-    List<String> all =
-        new ArrayList<>(
-            List.of(
-                "--name=a",
-                "--data-dir=" + directory.resolve("data"),
-                "--listen-client-urls=" + clientUrl,
-                "--advertise-client-urls=" + clientUrl,
-                "--listen-peer-urls=" + peerUrl,
-                "--initial-advertise-peer-urls=" + peerUrl,
-                "--initial-cluster=a="
-                    + peerUrl
-                    + ",c=http://127.0.0.1:2,b=http://127.0.0.1:"
-                    + oldPeerPort));
-    all.addAll(List.of(flags));
-    return ((CommandLine.Run) ServerFlags.parse(all, Map.of(), Optional::empty)).config();
+  private KvorumServerBuilder builder() {
+    return KvorumServer.builder()
+        .name("a")
+        .dataDir(directory.resolve("data"))
+        .listenClientUrls(URI.create(clientUrl))
+        .listenPeerUrls(URI.create(peerUrl))
+        .initialCluster(
+            Map.of(
+                "a",
+                List.of(URI.create(peerUrl)),
+                "b",
+                List.of(URI.create("http://127.0.0.1:" + oldPeerPort)),
+                "c",
+                List.of(URI.create("http://127.0.0.1:2"))));
+  }
+
+  private MemberConfig config() {
+    return EmbeddedMember.resolve(builder());
+  }
+
+  private MemberConfig forced() {
+    return EmbeddedMember.resolve(builder().forceNewCluster(true));
   }
 
   private interface Look {
@@ -161,7 +164,7 @@ class ForcedMemberTest {
     open(config(), files -> before[0] = files.identity());
 
     open(
-        config(FORCE),
+        forced(),
         files -> {
           RecoveredLog recovered = files.recovery().recovered();
           Ballot ownTerm = new Ballot(3, Optional.of(files.self()));
@@ -180,8 +183,8 @@ class ForcedMemberTest {
     List<Long> self = new ArrayList<>();
     open(config(), files -> self.add(files.self().value()));
 
-    assertThat(membersServedBy(config(FORCE))).isEqualTo(self);
-    assertThat(membersServedBy(config(FORCE))).as("forced again").isEqualTo(self);
+    assertThat(membersServedBy(forced())).isEqualTo(self);
+    assertThat(membersServedBy(forced())).as("forced again").isEqualTo(self);
     assertThat(membersServedBy(config())).as("started as usual").isEqualTo(self);
   }
 
@@ -189,7 +192,7 @@ class ForcedMemberTest {
   void killedAfterForcingTheLog_startedWithoutTheFlag_isAloneInItsCluster() throws Exception {
     writeUncommittedTail();
     List<Long> self = new ArrayList<>();
-    open(config(FORCE), files -> self.add(files.self().value()));
+    open(forced(), files -> self.add(files.self().value()));
 
     assertThat(membersServedBy(config())).isEqualTo(self);
   }
@@ -197,7 +200,7 @@ class ForcedMemberTest {
   @Test
   void logAppliedAgain_afterForcing_doesNotConnectToOldMembers() throws Exception {
     writeUncommittedTail();
-    open(config(FORCE), _ -> {});
+    open(forced(), _ -> {});
 
     try (ServerSocket old = new ServerSocket(oldPeerPort, 50, InetAddress.getLoopbackAddress())) {
       old.setSoTimeout(1);
@@ -218,13 +221,13 @@ class ForcedMemberTest {
         new HardState(new Ballot(2, Optional.of(LEADER)), 4),
         entry(4, EntryKind.CONFIGURATION, removal));
 
-    assertThat(membersServedBy(config(FORCE))).isEqualTo(self);
+    assertThat(membersServedBy(forced())).isEqualTo(self);
   }
 
   @Test
   void newDirectory_forced_isFoundedAsUsual() throws Exception {
     open(
-        config(FORCE),
+        forced(),
         files -> assertThat(files.recovery().recovered().last()).isEqualTo(new EntryId(1, 1)));
   }
 }

@@ -41,7 +41,7 @@ class GatewayChunksTest {
 
   @BeforeEach
   void start() throws Exception {
-    member = new ServedMember(directory, "--max-txn-ops=1000");
+    member = new ServedMember(directory, builder -> builder.maxTxnOps(1000));
     kv = KVGrpc.newBlockingStub(member.channel());
     socket = member.connect();
     socket.setSoTimeout(60_000);

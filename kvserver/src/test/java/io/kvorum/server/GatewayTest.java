@@ -43,7 +43,7 @@ class GatewayTest {
 
   @BeforeEach
   void start() throws Exception {
-    member = new ServedMember(directory, "--max-request-bytes=8000000");
+    member = new ServedMember(directory, builder -> builder.maxRequestBytes(8_000_000));
     kv = KVGrpc.newBlockingStub(member.channel()).withMaxInboundMessageSize(8_000_000);
   }
 

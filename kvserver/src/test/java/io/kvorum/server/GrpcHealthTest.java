@@ -30,6 +30,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
@@ -95,8 +96,8 @@ class GrpcHealthTest {
     return end;
   }
 
-  private CompletableFuture<Member> startElsewhere(EmbeddedMember member) {
-    CompletableFuture<Member> started = new CompletableFuture<>();
+  private CompletableFuture<KvorumServer> startElsewhere(EmbeddedMember member) {
+    CompletableFuture<KvorumServer> started = new CompletableFuture<>();
     Thread.ofPlatform()
         .start(
             () -> {
@@ -111,8 +112,8 @@ class GrpcHealthTest {
 
   @Test
   void peerStopsAndThereIsNoLeader_isServingAndAnswersSerializableReads() throws Exception {
-    CompletableFuture<Member> peer = startElsewhere(two);
-    try (Member _ = one.start(List.of(one, two))) {
+    CompletableFuture<KvorumServer> peer = startElsewhere(two);
+    try (KvorumServer _ = one.start(List.of(one, two))) {
       ManagedChannel channel = connect(one);
       var keys = KVGrpc.newBlockingStub(channel);
       var _ = keys.put(PutRequest.newBuilder().setKey(KEY).build());
@@ -133,8 +134,8 @@ class GrpcHealthTest {
 
   @Test
   void defragmentationWithTheFeatureGate_isNotServingUntilItEnds() throws Exception {
-    String gate = "--feature-gates=StopGRPCServiceOnDefrag=true";
-    try (Member _ = one.start(List.of(one), gate)) {
+    Map<String, Boolean> gates = Map.of("StopGRPCServiceOnDefrag", true);
+    try (KvorumServer _ = one.builder(List.of(one)).featureGates(gates).start()) {
       ManagedChannel channel = connect(one);
       Iterator<HealthCheckResponse> health = HealthGrpc.newBlockingStub(channel).watch(SERVER);
       assertThat(health.next().getStatus()).isEqualTo(ServingStatus.SERVING);
@@ -152,7 +153,7 @@ class GrpcHealthTest {
   /// another one.
   @Test
   void learner_doesNotTell() throws Exception {
-    try (Member _ = one.start(List.of(one))) {
+    try (KvorumServer _ = one.start(List.of(one))) {
       var _ =
           ClusterGrpc.newBlockingStub(connect(one))
               .memberAdd(
@@ -160,9 +161,8 @@ class GrpcHealthTest {
                       .addPeerURLs(two.peerUrl())
                       .setIsLearner(true)
                       .build());
-      String joining = "--initial-cluster-state=existing";
 
-      try (Member _ = two.start(List.of(one, two), joining)) {
+      try (KvorumServer _ = two.builder(List.of(one, two)).existingCluster(true).start()) {
         assertThatThrownBy(() -> HealthGrpc.newBlockingStub(connect(two)).check(SERVER))
             .hasMessageContaining("etcdserver: rpc not supported for learner");
       }

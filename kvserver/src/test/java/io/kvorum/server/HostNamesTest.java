@@ -6,10 +6,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.kvorum.client.Client;
 import io.kvorum.server.config.MemberConfig.TlsConfig;
 import io.kvorum.server.tls.TestAuthority;
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -39,15 +42,16 @@ class HostNamesTest {
       TlsConfig.KeyPair keys = authority.issue("member", FIRST, "*.app_default", "127.0.0.1");
       EmbeddedMember first = EmbeddedMember.in(directory, "first");
       EmbeddedMember second = EmbeddedMember.in(directory, "second");
-      String cluster = "first=" + url(FIRST, first.peerPort());
+      Map<String, List<URI>> cluster = new TreeMap<>();
+      cluster.put("first", List.of(uri(FIRST, first.peerPort())));
 
-      var _ = start(first, FIRST, authority, keys, cluster, "new");
+      var _ = start(first, FIRST, authority, keys, cluster);
       try (Client client = client(authority, url(FIRST, first.clientPort()))) {
         var _ = client.kv().put("key", "value").join();
         var _ = client.members().add(List.of(url(SECOND, second.peerPort()))).join();
       }
-      cluster += ",second=" + url(SECOND, second.peerPort());
-      var _ = start(second, SECOND, authority, keys, cluster, "existing");
+      cluster.put("second", List.of(uri(SECOND, second.peerPort())));
+      var _ = start(second, SECOND, authority, keys, cluster);
 
       String unknown = url("unknown_host", second.clientPort());
       try (Client client = client(authority, unknown, url(SECOND, second.clientPort()))) {
@@ -60,28 +64,26 @@ class HostNamesTest {
       }
     }
 
-    private static Member start(
+    private static KvorumServer start(
         EmbeddedMember member,
         String host,
         TestAuthority authority,
         TlsConfig.KeyPair keys,
-        String cluster,
-        String state)
+        Map<String, List<URI>> cluster)
         throws StartFailure {
-      return member.start(
-          List.of(member),
-          "--listen-client-urls=" + url("127.0.0.1", member.clientPort()),
-          "--advertise-client-urls=" + url(host, member.clientPort()),
-          "--listen-peer-urls=" + url("127.0.0.1", member.peerPort()),
-          "--initial-advertise-peer-urls=" + url(host, member.peerPort()),
-          "--initial-cluster=" + cluster,
-          "--initial-cluster-state=" + state,
-          "--election-timeout=1000",
-          "--cert-file=" + keys.certificate(),
-          "--key-file=" + keys.key(),
-          "--peer-cert-file=" + keys.certificate(),
-          "--peer-key-file=" + keys.key(),
-          "--peer-trusted-ca-file=" + authority.certificate());
+      TlsOptions tls = TlsOptions.of(keys.certificate(), keys.key());
+      return member
+          .builder(List.of(member))
+          .listenClientUrls(uri("127.0.0.1", member.clientPort()))
+          .advertiseClientUrls(uri(host, member.clientPort()))
+          .listenPeerUrls(uri("127.0.0.1", member.peerPort()))
+          .initialAdvertisePeerUrls(uri(host, member.peerPort()))
+          .initialCluster(cluster)
+          .existingCluster(cluster.size() > 1)
+          .electionTimeout(Duration.ofSeconds(1))
+          .clientTls(tls)
+          .peerTls(tls.withTrustedCa(authority.certificate()))
+          .start();
     }
 
     private static Client client(TestAuthority authority, String... urls) {
@@ -89,6 +91,10 @@ class HostNamesTest {
           .callTimeout(Duration.ofSeconds(60))
           .trustedAuthorities(authority.certificate())
           .build();
+    }
+
+    private static URI uri(String host, int port) {
+      return URI.create(url(host, port));
     }
 
     private static String url(String host, int port) {

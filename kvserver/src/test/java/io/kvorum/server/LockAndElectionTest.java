@@ -75,7 +75,7 @@ class LockAndElectionTest {
 
   @BeforeEach
   void start() throws Exception {
-    member = new ServedMember(directory, "--bcrypt-cost=4");
+    member = new ServedMember(directory, builder -> builder.bcryptCost(4));
     kv = KVGrpc.newBlockingStub(member.channel());
     leases = LeaseGrpc.newBlockingStub(member.channel());
     locks = LockGrpc.newBlockingStub(member.channel());

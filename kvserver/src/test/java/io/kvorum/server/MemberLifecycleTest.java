@@ -47,7 +47,7 @@ class MemberLifecycleTest {
   }
 
   private Member start() throws StartFailure {
-    return member.start(List.of(member));
+    return start(new Lifetime(_ -> member.halts().add(1), () -> member.halts().add(0)));
   }
 
   private Member start(Lifetime lifetime) throws StartFailure {

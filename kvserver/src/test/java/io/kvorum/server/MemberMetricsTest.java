@@ -28,6 +28,7 @@ import java.io.IOException;
 import java.lang.ref.WeakReference;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -81,7 +82,10 @@ class MemberMetricsTest {
   @BeforeEach
   void start() throws Exception {
     // A write that outlasts the election timeout would fail the health checks.
-    served = new ServedMember(directory, "--metrics=extensive", "--election-timeout=10000");
+    served =
+        new ServedMember(
+            directory,
+            builder -> builder.extensiveMetrics(true).electionTimeout(Duration.ofSeconds(10)));
     channel = served.channel();
   }
 

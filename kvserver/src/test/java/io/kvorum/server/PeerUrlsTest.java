@@ -11,12 +11,10 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -31,7 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(300)
 class PeerUrlsTest {
   @TempDir private Path directory;
-  private final Map<EmbeddedMember, Member> running = new HashMap<>();
+  private final Map<EmbeddedMember, KvorumServer> running = new HashMap<>();
   private EmbeddedMember first;
   private EmbeddedMember second;
 
@@ -43,24 +41,24 @@ class PeerUrlsTest {
 
   @AfterEach
   void stop() {
-    running.values().forEach(Member::close);
+    running.values().forEach(KvorumServer::close);
     running.keySet().forEach(member -> assertThat(member.halts()).isEmpty());
   }
 
-  private void start(EmbeddedMember member, String... flags) throws StartFailure {
-    running.put(member, member.start(List.of(member), flags));
+  private static KvorumServerBuilder builder(EmbeddedMember member) {
+    return member.builder(List.of(member));
+  }
+
+  private void start(EmbeddedMember member, KvorumServerBuilder builder) throws StartFailure {
+    running.put(member, builder.start());
   }
 
   /// Starts members that need each other to become ready.
-  private void startTogether(Map<EmbeddedMember, String[]> flags) throws Exception {
+  private void startTogether(Map<EmbeddedMember, KvorumServerBuilder> builders) throws Exception {
     try (ExecutorService starters = Executors.newCachedThreadPool()) {
-      Map<EmbeddedMember, Future<Member>> starting = new HashMap<>();
-      flags.forEach(
-          (member, own) -> {
-            Callable<Member> start = () -> member.start(List.of(member), own);
-            starting.put(member, starters.submit(start));
-          });
-      for (Map.Entry<EmbeddedMember, Future<Member>> one : starting.entrySet()) {
+      Map<EmbeddedMember, Future<KvorumServer>> starting = new HashMap<>();
+      builders.forEach((member, builder) -> starting.put(member, starters.submit(builder::start)));
+      for (Map.Entry<EmbeddedMember, Future<KvorumServer>> one : starting.entrySet()) {
         running.put(one.getKey(), one.getValue().get(120, TimeUnit.SECONDS));
       }
     }
@@ -90,30 +88,26 @@ class PeerUrlsTest {
     return "http://127.0.0.1:" + Ports.free();
   }
 
-  private static String entry(EmbeddedMember member, String url) {
-    return member.name() + "=" + url;
+  private static Map.Entry<String, List<URI>> entry(EmbeddedMember member, String url) {
+    return Map.entry(member.name(), List.of(URI.create(url)));
   }
 
   @Test
   void memberAtADeadUrl_takesPartInACluster() throws Exception {
     EmbeddedMember hidden = EmbeddedMember.in(directory, "hidden");
     String dead = deadUrl();
-    String initial =
-        "--initial-cluster="
-            + String.join(
-                ",",
-                entry(first, first.peerUrl()),
-                entry(second, second.peerUrl()),
-                entry(hidden, dead));
+    var initial =
+        Map.ofEntries(
+            entry(first, first.peerUrl()), entry(second, second.peerUrl()), entry(hidden, dead));
 
     startTogether(
         Map.of(
             first,
-            new String[] {initial},
+            builder(first).initialCluster(initial),
             second,
-            new String[] {initial},
+            builder(second).initialCluster(initial),
             hidden,
-            new String[] {initial, "--initial-advertise-peer-urls=" + dead}));
+            builder(hidden).initialCluster(initial).initialAdvertisePeerUrls(URI.create(dead))));
 
     put(hidden, "from the hidden member");
     assertThat(get(first)).isEqualTo("from the hidden member");
@@ -124,7 +118,7 @@ class PeerUrlsTest {
 
   @Test
   void memberAtADeadUrl_joins_getsTheDataAsASnapshot() throws Exception {
-    start(first);
+    start(first, builder(first));
     put(first, "old");
     String dead = deadUrl();
     try (Client client = clientOf(first)) {
@@ -133,9 +127,10 @@ class PeerUrlsTest {
 
     start(
         second,
-        "--initial-cluster=" + entry(first, first.peerUrl()) + "," + entry(second, dead),
-        "--initial-advertise-peer-urls=" + dead,
-        "--initial-cluster-state=existing");
+        builder(second)
+            .initialCluster(Map.ofEntries(entry(first, first.peerUrl()), entry(second, dead)))
+            .initialAdvertisePeerUrls(URI.create(dead))
+            .existingCluster(true));
 
     assertThat(get(second)).isEqualTo("old");
     put(second, "new");
@@ -153,8 +148,12 @@ class PeerUrlsTest {
   }
 
   private void joinAt(String ofFirst, String ofSecond) throws Exception {
-    List<String> certificates = certificates();
-    start(first, with(certificates, atUrl(ofFirst, "--initial-cluster=" + entry(first, ofFirst))));
+    TlsOptions certificates = certificates();
+    start(
+        first,
+        atUrl(first, ofFirst)
+            .peerTls(certificates)
+            .initialCluster(Map.ofEntries(entry(first, ofFirst))));
     put(first, "old");
     try (Client client = clientOf(first)) {
       var _ = client.members().add(List.of(ofSecond)).join();
@@ -162,12 +161,10 @@ class PeerUrlsTest {
 
     start(
         second,
-        with(
-            certificates,
-            atUrl(
-                ofSecond,
-                "--initial-cluster=" + entry(first, ofFirst) + "," + entry(second, ofSecond),
-                "--initial-cluster-state=existing")));
+        atUrl(second, ofSecond)
+            .peerTls(certificates)
+            .initialCluster(Map.ofEntries(entry(first, ofFirst), entry(second, ofSecond)))
+            .existingCluster(true));
 
     assertThat(get(second)).isEqualTo("old");
     put(second, "new");
@@ -179,20 +176,20 @@ class PeerUrlsTest {
   void membersThatMakeTheirCertificates_formACluster() throws Exception {
     String ofFirst = encrypted(first.peerPort());
     String ofSecond = encrypted(second.peerPort());
-    String initial = "--initial-cluster=" + entry(first, ofFirst) + "," + entry(second, ofSecond);
+    var initial = Map.ofEntries(entry(first, ofFirst), entry(second, ofSecond));
 
     startTogether(
         Map.of(
-            first, atUrl(ofFirst, "--peer-auto-tls", initial),
-            second, atUrl(ofSecond, "--peer-auto-tls", initial)));
+            first, atUrl(first, ofFirst).peerTls(TlsOptions.selfSigned()).initialCluster(initial),
+            second,
+                atUrl(second, ofSecond).peerTls(TlsOptions.selfSigned()).initialCluster(initial)));
 
     put(first, "value");
     assertThat(get(second)).isEqualTo("value");
   }
 
-  /// The flags of a member with this peer URL.
-  private static String[] atUrl(String url, String... more) {
-    return with(List.of("--listen-peer-urls=" + url, "--initial-advertise-peer-urls=" + url), more);
+  private static KvorumServerBuilder atUrl(EmbeddedMember member, String peerUrl) {
+    return builder(member).listenPeerUrls(URI.create(peerUrl));
   }
 
   private static String metricsOf(EmbeddedMember member) throws Exception {
@@ -206,13 +203,9 @@ class PeerUrlsTest {
   /// The members are restarted and their URLs are changed one after the other.
   @Test
   void runningCluster_isSwitchedToEncryptedUrls() throws Exception {
-    String initial =
-        "--initial-cluster="
-            + entry(first, first.peerUrl())
-            + ","
-            + entry(second, second.peerUrl());
-    startTogether(Map.of(first, new String[] {initial}, second, new String[] {initial}));
-    List<String> certificates = certificates();
+    List<EmbeddedMember> both = List.of(first, second);
+    startTogether(Map.of(first, first.builder(both), second, second.builder(both)));
+    TlsOptions certificates = certificates();
     Map<EmbeddedMember, String> encrypted =
         Map.of(first, encrypted(Ports.free()), second, encrypted(Ports.free()));
 
@@ -221,13 +214,15 @@ class PeerUrlsTest {
       stop(member);
       start(
           member,
-          with(certificates, "--listen-peer-urls=" + member.peerUrl() + "," + one.getValue()));
+          builder(member)
+              .peerTls(certificates)
+              .listenPeerUrls(URI.create(member.peerUrl()), URI.create(one.getValue())));
       changeUrls(member, member.peerUrl(), one.getValue());
     }
     encrypted.forEach(PeerUrlsTest::changeUrls);
     for (Map.Entry<EmbeddedMember, String> one : encrypted.entrySet()) {
       stop(one.getKey());
-      start(one.getKey(), with(certificates, "--listen-peer-urls=" + one.getValue()));
+      start(one.getKey(), atUrl(one.getKey(), one.getValue()).peerTls(certificates));
     }
 
     put(first, "encrypted");
@@ -250,19 +245,10 @@ class PeerUrlsTest {
     return "https://127.0.0.1:" + port;
   }
 
-  private static String[] with(List<String> flags, String... more) {
-    List<String> all = new ArrayList<>(flags);
-    all.addAll(List.of(more));
-    return all.toArray(String[]::new);
-  }
-
   /// All members here use the same certificate.
-  private List<String> certificates() throws Exception {
+  private TlsOptions certificates() throws Exception {
     TestAuthority authority = new TestAuthority(directory.resolve("certificates"));
     TlsConfig.KeyPair issued = authority.issue("member", "127.0.0.1", "localhost");
-    return List.of(
-        "--peer-cert-file=" + issued.certificate(),
-        "--peer-key-file=" + issued.key(),
-        "--peer-trusted-ca-file=" + authority.certificate());
+    return TlsOptions.of(issued.certificate(), issued.key()).withTrustedCa(authority.certificate());
   }
 }

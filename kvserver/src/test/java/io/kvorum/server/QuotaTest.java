@@ -27,7 +27,7 @@ class QuotaTest {
   @Test
   void quotaUsedUp_putRefused_healthStatusAndMetricsAgree() throws Exception {
     try (ServedMember served =
-        new ServedMember(directory, "--quota-backend-bytes=" + QUOTA_BYTES)) {
+        new ServedMember(directory, builder -> builder.quotaBackendBytes(QUOTA_BYTES))) {
       MaintenanceBlockingStub maintenance = MaintenanceGrpc.newBlockingStub(served.channel());
 
       int puts = putUntilRefused(KVGrpc.newBlockingStub(served.channel()));

@@ -55,7 +55,9 @@ class ReauthenticationTest {
     Path secret = Files.writeString(directory.resolve("secret"), "signs the tokens of this test");
     member =
         new ServedMember(
-            directory, "--bcrypt-cost=4", "--auth-token=jwt,sign-method=HS256,priv-key=" + secret);
+            directory,
+            builder ->
+                builder.bcryptCost(4).jwtTokens(JwtOptions.of("HS256").withPrivateKey(secret)));
     auth = AuthGrpc.newBlockingStub(member.channel());
     var _ = auth.userAdd(AuthUserAddRequest.newBuilder().setName("root").setPassword("pw").build());
     var _ =

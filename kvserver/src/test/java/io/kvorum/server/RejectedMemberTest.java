@@ -70,12 +70,12 @@ class RejectedMemberTest {
   /// Runs members until [#stopAll], whether or not they join.
   private void start(EmbeddedMember... members) {
     for (EmbeddedMember member : members) {
-      running.add(Thread.ofPlatform().start(() -> run(member)));
+      running.add(Thread.ofPlatform().start(() -> run(member.builder(cluster))));
     }
   }
 
-  private void run(EmbeddedMember member, String... flags) {
-    try (Member _ = member.start(cluster, flags)) {
+  private void run(KvorumServerBuilder member) {
+    try (KvorumServer _ = member.start()) {
       new CountDownLatch(1).await();
     } catch (StartFailure e) {
       failures.add(e);
@@ -196,16 +196,15 @@ class RejectedMemberTest {
     http.shutdownNow();
     http = HttpClient.newBuilder().sslContext(ca.contextOf("client")).build();
     scheme = "https";
-    String[] flags = {
-      "--listen-client-urls=https://127.0.0.1:" + b.clientPort(),
-      "--cert-file=" + keys.certificate(),
-      "--key-file=" + keys.key()
-    };
+    KvorumServerBuilder withTls =
+        b.builder(cluster)
+            .listenClientUrls(URI.create("https://127.0.0.1:" + b.clientPort()))
+            .clientTls(TlsOptions.of(keys.certificate(), keys.key()));
     restore(a, "1");
     restore(b, "2");
 
     start(a);
-    running.add(Thread.ofPlatform().start(() -> run(b, flags)));
+    running.add(Thread.ofPlatform().start(() -> run(withTls)));
 
     assertThat(awaitReadyz(b, 503, "different backup")).contains("from the same file");
   }

@@ -15,20 +15,24 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.function.UnaryOperator;
 
 /// A running [EmbeddedMember], the only one of its cluster, with connections for clients.
 final class ServedMember implements AutoCloseable {
   private final EmbeddedMember place;
-  private final Member member;
+  private final KvorumServer member;
   private final ManagedChannel channel;
   private final HttpClient http = HttpClient.newHttpClient();
 
   /// Starts the member with an empty data directory.
-  ///
-  /// @param flags further server flags
-  ServedMember(Path directory, String... flags) throws Exception {
+  ServedMember(Path directory) throws Exception {
+    this(directory, builder -> builder);
+  }
+
+  /// Starts the member with an empty data directory and additional settings.
+  ServedMember(Path directory, UnaryOperator<KvorumServerBuilder> settings) throws Exception {
     place = EmbeddedMember.in(directory, "alone");
-    member = place.start(List.of(place), flags);
+    member = settings.apply(place.builder(List.of(place))).start();
     channel =
         Grpc.newChannelBuilderForAddress(
                 "127.0.0.1", place.clientPort(), InsecureChannelCredentials.create())

@@ -8,6 +8,7 @@ import io.kvorum.server.config.MemberConfig.TlsConfig;
 import io.kvorum.server.tls.TestAuthority;
 import java.io.IOException;
 import java.net.Socket;
+import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -32,15 +33,16 @@ class SharedClientPortTest {
     String http = "http://127.0.0.1:" + port;
     String https = "https://127.0.0.1:" + port;
 
-    try (Member _ =
-            member.start(
-                List.of(member),
-                "--listen-client-urls=" + http + "," + https,
-                "--cert-file=" + keys.certificate(),
-                "--key-file=" + keys.key(),
-                "--trusted-ca-file=" + authority.certificate(),
-                "--client-cert-auth",
-                "--host-whitelist=allowed");
+    try (KvorumServer _ =
+            member
+                .builder(List.of(member))
+                .listenClientUrls(URI.create(http), URI.create(https))
+                .clientTls(
+                    TlsOptions.of(keys.certificate(), keys.key())
+                        .withTrustedCa(authority.certificate())
+                        .withClientCertAuth(true))
+                .hostWhitelist(List.of("allowed"))
+                .start();
         Client plaintext = Client.builder(http).callTimeout(TIMEOUT).build();
         Client encrypted =
             Client.builder(https)

@@ -13,10 +13,13 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
+import java.net.URI;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -41,7 +44,7 @@ class SilentPeerTest {
   void firstPeerIsSilent_membersAreFetched_nextPeerIsAskedMeanwhile() throws Exception {
     EmbeddedMember running = EmbeddedMember.in(directory, "running");
     TlsConfig tls = running.config(List.of(running)).encryption().members();
-    try (Member _ = running.start(List.of(running));
+    try (KvorumServer _ = running.start(List.of(running));
         ExecutorService executor = Executors.newCachedThreadPool();
         ServerSocket first = silentPeer();
         ServerSocket second = silentPeer()) {
@@ -68,7 +71,10 @@ class SilentPeerTest {
   @Test
   void peerAutoTls_membersAreFetched_certificateExistsBeforeTheFirstRequest() throws Exception {
     EmbeddedMember joiner = EmbeddedMember.in(directory, "joiner");
-    TlsConfig tls = joiner.config(List.of(joiner), "--peer-auto-tls").encryption().members();
+    TlsConfig tls =
+        EmbeddedMember.resolve(joiner.builder(List.of(joiner)).peerTls(TlsOptions.selfSigned()))
+            .encryption()
+            .members();
     try (ExecutorService executor = Executors.newCachedThreadPool();
         ServerSocket peer = silentPeer()) {
       io.kvorum.replica.proto.storage.Member member =
@@ -112,14 +118,16 @@ class SilentPeerTest {
     List<ServerSocket> peers = new ArrayList<>();
     try (ExecutorService executor = Executors.newCachedThreadPool()) {
       // With this many peers, the wait is well above the threshold for logging.
-      StringBuilder flag = new StringBuilder("--initial-cluster=first=" + member.peerUrl());
+      Map<String, List<URI>> cluster = new TreeMap<>();
+      cluster.put("first", List.of(URI.create(member.peerUrl())));
       for (int i = 0; i < 8; i++) {
         peers.add(silentPeer());
-        flag.append(",peer%d=https://127.0.0.1:%d".formatted(i, peers.getLast().getLocalPort()));
+        cluster.put(
+            "peer" + i, List.of(URI.create("https://127.0.0.1:" + peers.getLast().getLocalPort())));
       }
-      String cluster = flag.toString();
 
-      Future<Member> start = executor.submit(() -> member.start(List.of(member), cluster));
+      Future<KvorumServer> start =
+          executor.submit(() -> member.builder(List.of(member)).initialCluster(cluster).start());
 
       try {
         awaitLine(lines, "https://127.0.0.1:" + peers.getFirst().getLocalPort());

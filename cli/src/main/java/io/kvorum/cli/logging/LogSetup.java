@@ -11,11 +11,10 @@ import ch.qos.logback.core.encoder.EncoderBase;
 import ch.qos.logback.core.rolling.RollingFileAppender;
 import ch.qos.logback.core.rolling.SizeAndTimeBasedRollingPolicy;
 import ch.qos.logback.core.util.FileSize;
+import io.kvorum.cli.logging.LogConfig.LogOutput;
+import io.kvorum.cli.logging.LogConfig.LogRotation;
 import io.kvorum.invariant.ErrorMessages;
 import io.kvorum.raft.log.PrivateFiles;
-import io.kvorum.server.config.MemberConfig;
-import io.kvorum.server.config.MemberConfig.LogOutput;
-import io.kvorum.server.config.MemberConfig.LogRotation;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -39,7 +38,7 @@ public final class LogSetup {
   /// Sets up all logging of the process, including that through `java.util.logging`.
   ///
   /// @throws LogFailure if a log file cannot be written; the earlier setup is then still in place
-  public static void apply(MemberConfig.Logging logging) throws LogFailure {
+  public static void apply(LogConfig logging) throws LogFailure {
     for (LogOutput output : logging.outputs()) {
       if (output instanceof LogOutput.File(var path)) {
         requireWritable(path);
@@ -90,7 +89,7 @@ public final class LogSetup {
     PrivateFiles.open(path, StandardOpenOption.CREATE, StandardOpenOption.APPEND).close();
   }
 
-  private static Level levelOf(MemberConfig.LogLevel level) {
+  private static Level levelOf(LogConfig.LogLevel level) {
     return switch (level) {
       case DEBUG -> Level.DEBUG;
       case INFO -> Level.INFO;

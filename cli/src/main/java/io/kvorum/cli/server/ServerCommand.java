@@ -1,17 +1,19 @@
 package io.kvorum.cli.server;
 
+import io.kvorum.cli.config.CommandLine;
+import io.kvorum.cli.config.Notice;
+import io.kvorum.cli.config.ServerFlags;
 import io.kvorum.cli.ctl.DnsCache;
+import io.kvorum.cli.logging.LogConfig;
 import io.kvorum.cli.logging.LogFailure;
 import io.kvorum.cli.logging.LogSetup;
 import io.kvorum.invariant.ErrorMessages;
 import io.kvorum.replica.data.DataFailure;
-import io.kvorum.server.Member;
+import io.kvorum.server.ConfigException;
+import io.kvorum.server.KvorumServer;
+import io.kvorum.server.KvorumServerBuilder;
 import io.kvorum.server.StartFailure;
 import io.kvorum.server.bootstrap.DiscoveryFailure;
-import io.kvorum.server.config.CommandLine;
-import io.kvorum.server.config.MemberConfig;
-import io.kvorum.server.config.Notice;
-import io.kvorum.server.config.ServerFlags;
 import io.kvorum.server.net.NetworkMemory;
 import java.time.Duration;
 import java.util.List;
@@ -21,9 +23,9 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 import org.slf4j.spi.LoggingEventBuilder;
 
-/// The command line of a member: reads the settings, starts a [Member], and stops it on SIGTERM and
-/// SIGINT. Exit codes are etcd's: 1 for settings or an environment that cannot be used, 2 for flags
-/// that cannot be read, 128 + n after signal n.
+/// `kvorum server`: parses the flags, starts a [KvorumServer], and closes it on SIGTERM or SIGINT.
+/// The exit codes are etcd's: 1 for an unusable configuration or environment, 2 for a flag syntax
+/// error, and 128 + n after signal n.
 public final class ServerCommand {
   private static final Logger log = LoggerFactory.getLogger(ServerCommand.class);
 
@@ -46,18 +48,18 @@ public final class ServerCommand {
         say(reason);
         System.exit(1);
       }
-      case CommandLine.Run(var config, var notices) -> {
-        setUpLogging(config.observation().logging());
+      case CommandLine.Run(var builder, var logging, var notices) -> {
+        setUpLogging(logging);
         log.atInfo()
             .addKeyValue("args", ServerFlags.withoutSecrets(List.of(arguments)))
             .log("Running: ");
         notices.forEach(ServerCommand::say);
-        run(config);
+        run(builder);
       }
     }
   }
 
-  private static void setUpLogging(MemberConfig.Logging logging) {
+  private static void setUpLogging(LogConfig logging) {
     try {
       LogSetup.apply(logging);
     } catch (LogFailure e) {
@@ -66,20 +68,25 @@ public final class ServerCommand {
     }
   }
 
-  private static void run(MemberConfig config) {
-    NetworkMemory.limit(config.requests().directMemoryBytes());
+  private static void run(KvorumServerBuilder builder) {
+    NetworkMemory.limit(builder.directMemoryBytes());
     GcWatchdog.start(System::nanoTime, Runtime.getRuntime()::halt);
-    Member member;
+    KvorumServer server;
     AtomicBoolean isRemoved = new AtomicBoolean();
     try {
-      member =
-          Member.start(
-              config,
-              FatalErrors.ofProcess()::stop,
-              () -> {
-                isRemoved.set(true);
-                Thread.ofPlatform().name("leave").start(() -> System.exit(0));
-              });
+      server =
+          builder
+              .onFailure(FatalErrors.ofProcess()::stop)
+              .onRemoval(
+                  () -> {
+                    isRemoved.set(true);
+                    Thread.ofPlatform().name("leave").start(() -> System.exit(0));
+                  })
+              .start();
+    } catch (ConfigException e) {
+      say(Notice.invalidFlags(ErrorMessages.of(e)));
+      System.exit(1);
+      return;
     } catch (StartFailure e) {
       boolean isOfDiscovery =
           e.getCause() instanceof DataFailure unfounded
@@ -103,16 +110,16 @@ public final class ServerCommand {
                             .addKeyValue("signal", "terminated")
                             .log("received signal; shutting down");
                       }
-                      close(member, config.consensus().requestTimeout().plus(SHUTDOWN_GRACE));
+                      close(server, server.requestTimeout().plus(SHUTDOWN_GRACE));
                     }));
     ServiceManager.tellReady(System.getenv());
   }
 
   /// Closes the member, but lets the process exit after `timeout`: closing waits for the disk,
   /// which may never respond. Exiting early is as safe as a crash.
-  private static void close(Member member, Duration timeout) {
+  private static void close(KvorumServer server, Duration timeout) {
     try {
-      if (!Thread.ofPlatform().name("close").start(member::close).join(timeout)) {
+      if (!Thread.ofPlatform().name("close").start(server::close).join(timeout)) {
         log.atError()
             .addKeyValue("timeout", timeout)
             .log("graceful shutdown timed out, exiting anyway; check the disk");

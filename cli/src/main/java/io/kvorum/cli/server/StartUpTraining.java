@@ -4,16 +4,15 @@ import io.grpc.Channel;
 import io.grpc.Grpc;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
+import io.kvorum.cli.config.CommandLine;
+import io.kvorum.cli.config.ServerFlags;
 import io.kvorum.cli.snapshot.SnapshotCommand;
 import io.kvorum.proto.etcd.ClusterGrpc;
 import io.kvorum.proto.etcd.MaintenanceGrpc;
 import io.kvorum.proto.etcd.MemberAddRequest;
 import io.kvorum.proto.etcd.SnapshotRequest;
 import io.kvorum.proto.etcd.SnapshotResponse;
-import io.kvorum.server.Member;
-import io.kvorum.server.config.CommandLine;
-import io.kvorum.server.config.MemberConfig;
-import io.kvorum.server.config.ServerFlags;
+import io.kvorum.server.KvorumServer;
 import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
 import java.io.File;
 import java.io.IOException;
@@ -72,7 +71,8 @@ public final class StartUpTraining {
     MemberAddRequest learner =
         MemberAddRequest.newBuilder().addPeerURLs(second.peerUrl()).setIsLearner(true).build();
     var _ = ClusterGrpc.newBlockingStub(channel).memberAdd(learner);
-    try (Member _ = start(second.flags("existing", first.founder() + "," + second.founder()))) {
+    try (KvorumServer _ =
+        start(second.flags("existing", first.founder() + "," + second.founder()))) {
       askOverHttp(second.url());
     }
     channel.shutdownNow();
@@ -142,10 +142,9 @@ public final class StartUpTraining {
     }
   }
 
-  private static Member start(List<String> flags) throws Exception {
-    if (ServerFlags.parse(flags, Map.of(), Optional::empty)
-        instanceof CommandLine.Run(MemberConfig config, _)) {
-      return Member.start(config, FatalErrors.ofProcess()::stop, () -> {});
+  private static KvorumServer start(List<String> flags) throws Exception {
+    if (ServerFlags.parse(flags, Map.of(), Optional::empty) instanceof CommandLine.Run run) {
+      return run.builder().onFailure(FatalErrors.ofProcess()::stop).start();
     }
     throw new IllegalStateException("refused: " + flags);
   }

@@ -3,11 +3,10 @@ package io.kvorum.cli.logging;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.kvorum.server.config.MemberConfig;
-import io.kvorum.server.config.MemberConfig.LogFormat;
-import io.kvorum.server.config.MemberConfig.LogLevel;
-import io.kvorum.server.config.MemberConfig.LogOutput;
-import io.kvorum.server.config.MemberConfig.LogRotation;
+import io.kvorum.cli.logging.LogConfig.LogFormat;
+import io.kvorum.cli.logging.LogConfig.LogLevel;
+import io.kvorum.cli.logging.LogConfig.LogOutput;
+import io.kvorum.cli.logging.LogConfig.LogRotation;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -38,13 +37,12 @@ class LogLinesTest {
 
   @AfterEach
   void restore() throws LogFailure {
-    LogSetup.apply(MemberConfig.Logging.initial());
+    LogSetup.apply(LogConfig.defaults());
   }
 
   private void use(LogLevel level, LogFormat format) throws LogFailure {
     LogSetup.apply(
-        new MemberConfig.Logging(
-            level, format, List.of(new LogOutput.File(file)), Optional.empty()));
+        new LogConfig(level, format, List.of(new LogOutput.File(file)), Optional.empty()));
   }
 
   @Test
@@ -141,7 +139,7 @@ class LogLinesTest {
   @Test
   void logFile_full_isRotated() throws Exception {
     LogSetup.apply(
-        new MemberConfig.Logging(
+        new LogConfig(
             LogLevel.INFO,
             LogFormat.JSON,
             List.of(new LogOutput.File(file)),
@@ -167,7 +165,7 @@ class LogLinesTest {
     ThrowingCallable applying =
         () ->
             LogSetup.apply(
-                new MemberConfig.Logging(
+                new LogConfig(
                     LogLevel.INFO,
                     LogFormat.JSON,
                     List.of(new LogOutput.File(below)),

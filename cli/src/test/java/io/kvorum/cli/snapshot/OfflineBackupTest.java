@@ -5,9 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kvorum.client.Client;
 import io.kvorum.client.Get;
 import io.kvorum.raft.snapshot.SnapshotFolder;
-import io.kvorum.server.Member;
-import io.kvorum.server.config.CommandLine;
-import io.kvorum.server.config.ServerFlags;
+import io.kvorum.server.KvorumServer;
+import io.kvorum.server.KvorumServerBuilder;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -27,23 +26,13 @@ class OfflineBackupTest {
     return SnapshotCommand.run(Stream.of(arguments).map(String::valueOf).toList());
   }
 
-  private static Member start(Path data, String... more) throws Exception {
-    List<String> flags =
-        new java.util.ArrayList<>(
-            List.of(
-                "--data-dir=" + data,
-                "--listen-client-urls=unix://" + data + ".sock",
-                "--advertise-client-urls=unix://" + data + ".sock",
-                "--listen-peer-urls=http://127.0.0.1:0",
-                "--unsafe-no-fsync"));
-    flags.addAll(List.of(more));
-    var run = (CommandLine.Run) ServerFlags.parse(flags, Map.of(), java.util.Optional::empty);
-    return Member.start(run.config(), _ -> {}, () -> {});
+  private static KvorumServerBuilder member(Path data) {
+    return KvorumServer.builder().dataDir(data).ephemeralPorts().unsafeNoFsync(true);
   }
 
-  private static void put(Path data, String key, String... flags) throws Exception {
-    try (Member _ = start(data, flags);
-        Client client = Client.of("unix://" + data + ".sock")) {
+  private static void put(KvorumServerBuilder member, String key) throws Exception {
+    try (KvorumServer server = member.start();
+        Client client = Client.of(server.endpoint().toString())) {
       var _ = client.kv().put(key, "value").join();
     }
   }
@@ -60,30 +49,30 @@ class OfflineBackupTest {
 
   @Test
   void databaseBehindTheLog_saved_hasEveryWriteAndLeavesTheMemberUnchanged() throws Exception {
-    Path member = directory.resolve("stopped");
+    Path data = directory.resolve("stopped");
     Path wal = directory.resolve("wal");
-    Path database = member.resolve("member/db");
+    Path database = data.resolve("member/db");
     Path flushed = Files.createDirectory(directory.resolve("flushed"));
-    put(member, "flushed", "--wal-dir=" + wal);
+    put(member(data).walDir(wal), "flushed");
     try (Stream<Path> files = Files.list(database)) {
       for (Path file : files.toList()) {
         Files.copy(file, flushed.resolve(database.relativize(file)));
       }
     }
-    put(member, "logged", "--wal-dir=" + wal);
+    put(member(data).walDir(wal), "logged");
     SnapshotFolder.deleteTree(database);
     Files.move(flushed, database); // as after a crash, which loses the memtables
-    List<Map<Path, Integer>> before = List.of(hashes(member), hashes(wal));
+    List<Map<Path, Integer>> before = List.of(hashes(data), hashes(wal));
     Path file = Files.createDirectory(directory.resolve("backups")).resolve("backup.db");
 
-    assertThat(snapshot("save", file, "--data-dir", member, "--wal-dir", wal)).isZero();
+    assertThat(snapshot("save", file, "--data-dir", data, "--wal-dir", wal)).isZero();
 
-    assertThat(List.of(hashes(member), hashes(wal))).isEqualTo(before);
+    assertThat(List.of(hashes(data), hashes(wal))).isEqualTo(before);
     assertThat(hashes(directory.resolve("backups"))).containsOnlyKeys(file);
     Path restored = directory.resolve("restored");
     assertThat(snapshot("restore", file, "--data-dir", restored)).isZero();
-    try (Member _ = start(restored);
-        Client client = Client.of("unix://" + restored + ".sock")) {
+    try (KvorumServer server = member(restored).start();
+        Client client = Client.of(server.endpoint().toString())) {
       assertThat(client.kv().get(Get.prefix("")).join().getKvsList())
           .extracting(pair -> pair.getKey().toStringUtf8())
           .containsExactly("flushed", "logged");
@@ -92,13 +81,13 @@ class OfflineBackupTest {
 
   @Test
   void runningOrMissingMember_saved_isRefused() throws Exception {
-    Path member = directory.resolve("running");
+    Path data = directory.resolve("running");
     Path file = directory.resolve("backup.db");
 
-    assertThat(snapshot("save", file, "--data-dir", member)).isOne();
-    assertThat(member).doesNotExist();
-    try (Member _ = start(member)) {
-      assertThat(snapshot("save", file, "--data-dir", member)).isOne();
+    assertThat(snapshot("save", file, "--data-dir", data)).isOne();
+    assertThat(data).doesNotExist();
+    try (KvorumServer _ = member(data).start()) {
+      assertThat(snapshot("save", file, "--data-dir", data)).isOne();
     }
 
     assertThat(file).doesNotExist();

@@ -2,8 +2,8 @@ package io.kvorum.server.config;
 
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableMap;
-import java.util.Optional;
 import java.util.TreeMap;
 
 /// The feature gates by name. All names that etcd knows are accepted, although some gates have no
@@ -40,7 +40,7 @@ public record FeatureGates(NavigableMap<String, Boolean> states) {
     return BETA.contains(name) || name.equals(ALL_BETA) ? "BETA" : "ALPHA";
   }
 
-  static FeatureGates initial() {
+  public static FeatureGates initial() {
     NavigableMap<String, Boolean> states = new TreeMap<>();
     ALPHA.forEach(name -> states.put(name, false));
     BETA.forEach(name -> states.put(name, true));
@@ -49,44 +49,15 @@ public record FeatureGates(NavigableMap<String, Boolean> states) {
     return new FeatureGates(states);
   }
 
-  /// These gates after the changes in `text`, such as `Name=true,Other=false`. `AllAlpha` and
-  /// `AllBeta` change all gates of a stage that the text does not name.
-  FeatureGates with(String text) throws Refusal {
-    NavigableMap<String, Boolean> given = parse(text);
+  /// Returns these gates with the given overrides. `AllAlpha` and `AllBeta` set all gates of that
+  /// stage that have no override of their own.
+  public FeatureGates with(Map<String, Boolean> overrides) {
     NavigableMap<String, Boolean> next = new TreeMap<>();
     states.forEach(
         (name, before) -> {
           String group = stageOf(name).equals("BETA") ? ALL_BETA : ALL_ALPHA;
-          next.put(name, given.getOrDefault(name, given.getOrDefault(group, before)));
+          next.put(name, overrides.getOrDefault(name, overrides.getOrDefault(group, before)));
         });
-    FeatureGates gates = new FeatureGates(next);
-    if (gates.isOn("LeaseCheckpointPersist") && !gates.isOn("LeaseCheckpoint")) {
-      throw Refusal.invalid("setting LeaseCheckpointPersist requires LeaseCheckpoint to be on");
-    }
-    return gates;
-  }
-
-  private NavigableMap<String, Boolean> parse(String text) throws Refusal {
-    NavigableMap<String, Boolean> given = new TreeMap<>();
-    for (String part : text.split(",", -1)) {
-      if (part.isBlank()) {
-        continue;
-      }
-      int equals = part.indexOf('=');
-      if (equals < 0) {
-        throw Refusal.invalid("missing bool value for " + part.strip());
-      }
-      String name = part.substring(0, equals).strip();
-      String value = part.substring(equals + 1).strip();
-      Optional<Boolean> state = Flag.Kind.parseBool(value);
-      if (state.isEmpty()) {
-        throw Refusal.invalid("invalid value of " + name + "=" + value + ", err: parse error");
-      }
-      if (!states.containsKey(name)) {
-        throw Refusal.invalid("unrecognized feature gate: " + name);
-      }
-      given.put(name, state.get());
-    }
-    return given;
+    return new FeatureGates(next);
   }
 }

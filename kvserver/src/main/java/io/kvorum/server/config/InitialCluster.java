@@ -36,7 +36,7 @@ public record InitialCluster(
   public Optional<InitialCluster> withMembers(String text) {
     try {
       return Optional.of(withMembers(parse(text)));
-    } catch (Refusal e) {
+    } catch (ListenUrl.BadUrl e) {
       return Optional.empty();
     }
   }
@@ -47,21 +47,16 @@ public record InitialCluster(
   }
 
   /// Parses a list of members, such as `n1=url,n1=url2,n2=url3`.
-  static NavigableMap<String, List<ListenUrl>> parse(String text) throws Refusal {
+  public static NavigableMap<String, List<ListenUrl>> parse(String text) throws ListenUrl.BadUrl {
     NavigableMap<String, List<ListenUrl>> members = new TreeMap<>();
     for (String part : text.split(",", -1)) {
       int equals = part.indexOf('=');
       String name = equals < 0 ? part.strip() : part.substring(0, equals).strip();
       String url = equals < 0 ? "" : part.substring(equals + 1).strip();
       if (url.isEmpty()) {
-        throw Refusal.invalid(
-            "error setting up initial cluster: empty URL given for \"" + name + "\"");
+        throw new ListenUrl.BadUrl("empty URL given for \"" + name + "\"");
       }
-      try {
-        members.computeIfAbsent(name, key -> new ArrayList<>()).add(ListenUrl.of(url));
-      } catch (ListenUrl.BadUrl e) {
-        throw Refusal.invalid("error setting up initial cluster: " + e.getMessage());
-      }
+      members.computeIfAbsent(name, key -> new ArrayList<>()).add(ListenUrl.of(url));
     }
     members.replaceAll((member, urls) -> List.copyOf(new TreeSet<>(urls)));
     return members;

@@ -126,7 +126,7 @@ public record MemberConfig(
       List<ListenUrl> clientUrls,
       List<ListenUrl> httpUrls,
       List<ListenUrl> metricsUrls,
-      SocketReuse reuse,
+      boolean reusePort,
       KeepAlive keepAlive,
       HttpAccess http,
       OptionalInt maxConnections) {
@@ -228,9 +228,6 @@ public record MemberConfig(
       return presented.isPresent() || trust.authorities().isPresent();
     }
   }
-
-  /// Whether listeners set `SO_REUSEPORT` and `SO_REUSEADDR`.
-  public record SocketReuse(boolean port, boolean address) {}
 
   /// Pings on client connections. The server sends none if `interval` or `timeout` is zero.
   public record KeepAlive(Duration minClientInterval, Duration interval, Duration timeout) {}
@@ -366,7 +363,6 @@ public record MemberConfig(
   ///
   /// @param traces where traces of calls go, if they are made
   public record Observation(
-      Logging logging,
       MetricsDetail metrics,
       Duration slowRequest,
       Duration slowApply,
@@ -386,51 +382,5 @@ public record MemberConfig(
     BASIC,
     /// Also has a latency histogram of every gRPC method.
     EXTENSIVE
-  }
-
-  /// Where log lines go, and in which format. `rotation` is only present if there is exactly one
-  /// output, a file.
-  public record Logging(
-      LogLevel level, LogFormat format, List<LogOutput> outputs, Optional<LogRotation> rotation) {
-    public Logging {
-      outputs = List.copyOf(outputs);
-    }
-
-    /// JSON lines on standard error, from the level `info`. They also report settings that are
-    /// invalid.
-    public static Logging initial() {
-      return new Logging(
-          LogLevel.INFO, LogFormat.JSON, List.of(new LogOutput.StandardError()), Optional.empty());
-    }
-  }
-
-  /// When a log file is replaced by a new one, and how long the old ones are kept.
-  ///
-  /// @param maxMegabytes size at which the file is replaced
-  /// @param maxAgeDays age at which an old file is deleted; 0 means never
-  /// @param maxBackups how many old files are kept; 0 means all
-  public record LogRotation(
-      int maxMegabytes, int maxAgeDays, int maxBackups, boolean localTime, boolean compress) {}
-
-  /// The lowest level that is written. etcd's `panic` and `fatal` are `ERROR` here.
-  public enum LogLevel {
-    DEBUG,
-    INFO,
-    WARN,
-    ERROR
-  }
-
-  public enum LogFormat {
-    JSON,
-    CONSOLE
-  }
-
-  /// A destination of log lines. If there is none (`/dev/null`), all lines are dropped.
-  public sealed interface LogOutput {
-    record StandardError() implements LogOutput {}
-
-    record StandardOutput() implements LogOutput {}
-
-    record File(Path path) implements LogOutput {}
   }
 }

@@ -144,7 +144,7 @@ public final class ClientPort implements AutoCloseable {
     builder
         .withOption(ChannelOption.SO_REUSEADDR, true)
         .withChildOption(ChannelOption.TCP_NODELAY, true);
-    if (limits.reuse().port() && loops.areNative()) {
+    if (limits.reusePort() && loops.areNative()) {
       builder.withOption(UnixChannelOption.SO_REUSEPORT, true);
     }
   }

@@ -25,9 +25,9 @@ public final class NetworkMemory {
 
   private NetworkMemory() {}
 
-  /// Sets the limit for the whole process, and returns the one in effect. It works only before
-  /// Netty is first used, so `Main` calls it early. A value given on the Java command line takes
-  /// precedence.
+  /// Sets the limit for the whole process, and returns the limit in effect. Only a `main` method
+  /// may call this, before Netty is first used. Without it, the JVM's direct memory limit is the
+  /// backstop. System properties from the command line take precedence.
   public static long limit(long bytes) {
     setUnlessGiven(BOUND, Long.toString(bytes));
     setUnlessGiven(

@@ -21,7 +21,7 @@ public record PortLimits(
     int maxStreamsPerConnection,
     int maxMessageBytes,
     MemberConfig.KeepAlive keepAlive,
-    MemberConfig.SocketReuse reuse,
+    boolean reusePort,
     Duration greeting,
     Duration grace) {
 
@@ -77,7 +77,7 @@ public record PortLimits(
         (int) Math.min(config.requests().maxConcurrentStreams(), Integer.MAX_VALUE),
         config.requests().sizes().readBytes(),
         config.listeners().keepAlive(),
-        config.listeners().reuse(),
+        config.listeners().reusePort(),
         GREETING,
         config.consensus().requestTimeout());
   }

@@ -5,7 +5,6 @@ import io.kvorum.client.tls.CertificateVerifier;
 import io.kvorum.client.tls.HostnameTrustManager;
 import io.kvorum.client.tls.KeyTypes;
 import io.kvorum.client.tls.Pem;
-import io.kvorum.server.config.CipherSuites;
 import io.kvorum.server.config.MemberConfig.TlsConfig;
 import io.kvorum.server.config.MemberConfig.TlsConfig.KeyPair;
 import io.netty.handler.ssl.ApplicationProtocolConfig;
@@ -37,6 +36,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Stream;
+import javax.net.ssl.SSLException;
 import javax.net.ssl.TrustManager;
 import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509ExtendedTrustManager;
@@ -174,7 +174,7 @@ final class Credentials {
   }
 
   private SslContext contextOf(Identity identity, List<String> protocols) throws IOException {
-    CipherSuites.checkUsable(config.protocols(), identity.chain()[0]);
+    checkCipherSuites(config.protocols(), identity.chain()[0]);
     return build(
         SslContextBuilder.forServer(identity.key(), identity.chain())
             .trustManager(rule)
@@ -185,6 +185,22 @@ final class Credentials {
                     ApplicationProtocolConfig.SelectorFailureBehavior.NO_ADVERTISE,
                     ApplicationProtocolConfig.SelectedListenerFailureBehavior.ACCEPT,
                     protocols)));
+  }
+
+  /// Checks that a server with this certificate can complete a handshake. In TLS 1.2, the suite
+  /// determines the key type, and Ed25519 keys use the ECDSA suites.
+  private static void checkCipherSuites(TlsConfig.Protocols protocols, X509Certificate certificate)
+      throws SSLException {
+    if (protocols.versions().contains("TLSv1.3") || protocols.cipherSuites().isEmpty()) {
+      return;
+    }
+    boolean isRsa = certificate.getPublicKey().getAlgorithm().startsWith("RSA");
+    String prefix = isRsa ? "TLS_ECDHE_RSA_" : "TLS_ECDHE_ECDSA_";
+    if (protocols.cipherSuites().stream().noneMatch(suite -> suite.startsWith(prefix))) {
+      throw new SSLException(
+          "none of the --cipher-suites works with the key of %s: add a %s* suite, or enable TLS 1.3"
+              .formatted(certificate.getSubjectX500Principal(), prefix));
+    }
   }
 
   private SslContext dialler() throws IOException {

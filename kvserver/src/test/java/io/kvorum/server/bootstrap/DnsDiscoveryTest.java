@@ -4,15 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kvorum.client.SrvRecord;
-import io.kvorum.server.config.CommandLine;
+import io.kvorum.server.EmbeddedMember;
+import io.kvorum.server.KvorumServer;
+import io.kvorum.server.KvorumServerBuilder;
 import io.kvorum.server.config.InitialCluster;
 import io.kvorum.server.config.MemberConfig;
-import io.kvorum.server.config.ServerFlags;
-import java.util.ArrayList;
+import java.net.URI;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
-import java.util.Optional;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import javax.naming.NameNotFoundException;
@@ -28,6 +28,12 @@ class DnsDiscoveryTest {
   private static final SrvRecord THIRD = new SrvRecord("127.0.0.1", 2381);
 
   private final Map<String, List<SrvRecord>> records = new TreeMap<>();
+  private final KvorumServerBuilder member =
+      KvorumServer.builder()
+          .name("a")
+          .initialAdvertisePeerUrls(URI.create("http://127.0.0.1:2380"))
+          .initialClusterToken("t")
+          .discoverySrv("example.com", "");
 
   private NavigableSet<SrvRecord> lookUp(String name) throws NamingException {
     if (!records.containsKey(name)) {
@@ -36,23 +42,14 @@ class DnsDiscoveryTest {
     return new TreeSet<>(records.get(name));
   }
 
-  private InitialCluster find(String... flags) throws DiscoveryFailure {
-    List<String> all =
-        new ArrayList<>(
-            List.of(
-                "--name=a",
-                "--initial-advertise-peer-urls=http://127.0.0.1:2380",
-                "--initial-cluster-token=t",
-                "--discovery-srv=example.com"));
-    all.addAll(List.of(flags));
-    MemberConfig.Identity identity =
-        ((CommandLine.Run) ServerFlags.parse(all, Map.of(), Optional::empty)).config().identity();
+  private InitialCluster find() throws DiscoveryFailure {
+    MemberConfig.Identity identity = EmbeddedMember.resolve(member).identity();
     return DnsDiscovery.find(
         identity, (MemberConfig.Discovery.Dns) identity.discovery(), this::lookUp);
   }
 
-  private void assertRefused(String message, String... flags) {
-    assertThatThrownBy(() -> find(flags))
+  private void assertRefused(String message) {
+    assertThatThrownBy(this::find)
         .isInstanceOf(DiscoveryFailure.class)
         .hasMessageContaining(message);
   }
@@ -71,9 +68,9 @@ class DnsDiscoveryTest {
   @Test
   void recordsOfHttpsMembers_found_areTheCluster() throws Exception {
     records.put(ENCRYPTED, List.of(SECOND, OWN));
+    member.initialAdvertisePeerUrls(URI.create("https://127.0.0.1:2380"));
 
-    assertThat(find("--initial-advertise-peer-urls=https://127.0.0.1:2380"))
-        .hasToString("0=https://127.0.0.2:2380,a=https://localhost:2380");
+    assertThat(find()).hasToString("0=https://127.0.0.2:2380,a=https://localhost:2380");
   }
 
   @Test
@@ -87,8 +84,9 @@ class DnsDiscoveryTest {
   @Test
   void serviceName_given_isAppendedToBothServices() throws Exception {
     records.put("_etcd-server-blue._tcp.example.com", List.of(OWN));
+    member.discoverySrv("example.com", "blue");
 
-    assertThat(find("--discovery-srv-name=blue")).hasToString("a=http://localhost:2380");
+    assertThat(find()).hasToString("a=http://localhost:2380");
   }
 
   // An operator who publishes records for both schemes lists this member twice.
@@ -103,8 +101,9 @@ class DnsDiscoveryTest {
   @Test
   void memberWhoseNameIsANumber_found_sharesItWithNobody() throws Exception {
     records.put(PLAIN, List.of(OWN, SECOND));
+    member.name("0");
 
-    assertThat(find("--name=0")).hasToString("0=http://localhost:2380,1=http://127.0.0.2:2380");
+    assertThat(find()).hasToString("0=http://localhost:2380,1=http://127.0.0.2:2380");
   }
 
   @Test

@@ -88,7 +88,7 @@ class GatewayCallTest {
             100,
             1 << 20,
             new MemberConfig.KeepAlive(Duration.ofSeconds(5), Duration.ofHours(2), Duration.ZERO),
-            new MemberConfig.SocketReuse(false, false),
+            false,
             Duration.ofSeconds(10),
             Duration.ofMillis(300));
     ListenUrl url = new ListenUrl(ListenUrl.Scheme.HTTP, "127.0.0.1", 0, "http://127.0.0.1:0");

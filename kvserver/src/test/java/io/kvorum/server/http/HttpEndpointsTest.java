@@ -110,7 +110,7 @@ class HttpEndpointsTest {
             100,
             1 << 20,
             new MemberConfig.KeepAlive(Duration.ofSeconds(5), Duration.ZERO, Duration.ZERO),
-            new MemberConfig.SocketReuse(false, false),
+            false,
             Duration.ofSeconds(10),
             Duration.ofMillis(200));
     port =

@@ -1,6 +1,5 @@
 package io.kvorum.server.metrics;
 
-import io.kvorum.server.config.MemberConfig;
 import io.kvorum.server.config.MemberConfig.MetricsDetail;
 import io.kvorum.server.config.MemberConfig.Observation;
 import java.time.Duration;
@@ -15,10 +14,6 @@ public final class Observations {
 
   private static Observation of(MetricsDetail detail) {
     return new Observation(
-        MemberConfig.Logging.initial(),
-        detail,
-        Duration.ofMillis(300),
-        Duration.ofMillis(100),
-        Optional.empty());
+        detail, Duration.ofMillis(300), Duration.ofMillis(100), Optional.empty());
   }
 }

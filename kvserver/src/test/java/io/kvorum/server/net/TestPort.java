@@ -37,7 +37,7 @@ final class TestPort implements AutoCloseable {
           1_000,
           2 << 20,
           new MemberConfig.KeepAlive(Duration.ofSeconds(5), Duration.ofHours(2), Duration.ZERO),
-          new MemberConfig.SocketReuse(false, false),
+          false,
           Duration.ofSeconds(10),
           Duration.ofMillis(300));
   private static final int READ_LIMIT_MILLIS = 20_000;
@@ -101,7 +101,7 @@ final class TestPort implements AutoCloseable {
         LIMITS.maxStreamsPerConnection(),
         LIMITS.maxMessageBytes(),
         LIMITS.keepAlive(),
-        LIMITS.reuse(),
+        LIMITS.reusePort(),
         LIMITS.greeting(),
         grace);
   }
@@ -113,7 +113,7 @@ final class TestPort implements AutoCloseable {
         LIMITS.maxStreamsPerConnection(),
         LIMITS.maxMessageBytes(),
         LIMITS.keepAlive(),
-        LIMITS.reuse(),
+        LIMITS.reusePort(),
         greeting,
         LIMITS.grace());
   }
@@ -125,7 +125,7 @@ final class TestPort implements AutoCloseable {
         LIMITS.maxStreamsPerConnection(),
         LIMITS.maxMessageBytes(),
         LIMITS.keepAlive(),
-        LIMITS.reuse(),
+        LIMITS.reusePort(),
         LIMITS.greeting(),
         LIMITS.grace());
   }

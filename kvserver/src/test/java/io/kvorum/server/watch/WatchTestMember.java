@@ -58,7 +58,7 @@ final class WatchTestMember implements AutoCloseable {
           1_000,
           2 << 20,
           new MemberConfig.KeepAlive(Duration.ofSeconds(5), Duration.ofHours(2), Duration.ZERO),
-          new MemberConfig.SocketReuse(false, false),
+          false,
           Duration.ofSeconds(10),
           Duration.ofMillis(100));
 

@@ -1,36 +1,51 @@
 package io.kvorum.replica.limits;
 
+import com.sun.management.HotSpotDiagnosticMXBean;
 import com.sun.management.OperatingSystemMXBean;
 import java.lang.management.ManagementFactory;
 
-/// How much memory outside the heap a member uses if its flags do not say so. The amounts depend on
-/// the memory of the machine or container, so that a member also fits a small one. The heap takes
-/// another quarter (`deploy/distribution/kvorum`).
+/// The default off-heap memory budgets of a member. They scale with the machine or container, so
+/// that a member also fits a small one. The read and network budgets are direct memory, and
+/// together with their safety margin they stay within the JVM's limit for it.
 ///
 /// @param totalBytes the memory of the machine, or the limit of the container
-public record MemoryShares(long totalBytes) {
-  private static final long ORDINARY_BYTES = 2L << 30; // if the JVM does not know the size
-  private static final long MOST_STORAGE_BYTES = 256L << 20;
-  private static final long MOST_NETWORK_BYTES = 128L << 20;
+/// @param directLimitBytes the JVM's limit for direct memory
+public record MemoryShares(long totalBytes, long directLimitBytes) {
+  /// The smallest budget with which a member works.
+  public static final long MIN_BUDGET_BYTES = 16L << 20;
+
+  private static final long FALLBACK_TOTAL_BYTES = 2L << 30;
+  private static final long MAX_STORAGE_BYTES = 256L << 20;
+  private static final long MAX_NETWORK_BYTES = 128L << 20;
   private static final long USUAL_READ_BYTES = 128L << 20;
 
   public static MemoryShares ofMachine() {
     return new MemoryShares(
         ManagementFactory.getOperatingSystemMXBean() instanceof OperatingSystemMXBean system
             ? system.getTotalMemorySize()
-            : ORDINARY_BYTES);
+            : FALLBACK_TOTAL_BYTES,
+        directLimit());
+  }
+
+  /// Reads `-XX:MaxDirectMemorySize`, which defaults to the maximum heap size.
+  private static long directLimit() {
+    HotSpotDiagnosticMXBean vm = ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class);
+    long bytes = vm == null ? 0 : Long.parseLong(vm.getVMOption("MaxDirectMemorySize").getValue());
+    return bytes > 0 ? bytes : Runtime.getRuntime().maxMemory();
   }
 
   public long storageBytes() {
-    return Math.min(MOST_STORAGE_BYTES, totalBytes / 8);
+    return Math.clamp(totalBytes / 8, MIN_BUDGET_BYTES, MAX_STORAGE_BYTES);
   }
 
   public long networkBytes() {
-    return Math.min(MOST_NETWORK_BYTES, totalBytes / 16);
+    long share = Math.min(totalBytes / 16, directLimitBytes / 8);
+    return Math.clamp(share, MIN_BUDGET_BYTES, MAX_NETWORK_BYTES);
   }
 
   /// An eighth of a small machine, and a sixteenth of a large one.
   public long readBytes() {
-    return Math.max(Math.min(USUAL_READ_BYTES, totalBytes / 8), totalBytes / 16);
+    long share = Math.max(Math.min(USUAL_READ_BYTES, totalBytes / 8), totalBytes / 16);
+    return Math.max(MIN_BUDGET_BYTES, Math.min(share, directLimitBytes / 3));
   }
 }

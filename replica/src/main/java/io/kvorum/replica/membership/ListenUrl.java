@@ -38,7 +38,7 @@ public record ListenUrl(Scheme scheme, String host, int port, String text)
 
   /// Thrown for a text that is not a URL to listen on. The message is etcd's.
   public static final class BadUrl extends Exception {
-    BadUrl(String message) {
+    public BadUrl(String message) {
       super(message);
     }
   }

@@ -1,0 +1,112 @@
+package io.kvorum.cli.config;
+
+import io.kvorum.client.Endpoint;
+import io.kvorum.replica.membership.ListenUrl;
+import io.kvorum.server.ConnectionOptions;
+import io.kvorum.server.KvorumServerBuilder;
+import io.kvorum.server.config.InitialCluster;
+import java.net.URI;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+
+/// Translates the flags that tell a new member how to find its cluster: `--initial-cluster`,
+/// `--discovery-*`, and `--join*`.
+final class DiscoveryRules {
+  private DiscoveryRules() {}
+
+  static void apply(Settings settings, KvorumServerBuilder builder) throws Refusal {
+    String members = settings.text("initial-cluster");
+    String domain = settings.text("discovery-srv");
+    String token = settings.text("discovery-token");
+    List<String> service = settings.list("discovery-endpoints");
+    List<String> cluster = settings.list("join");
+    if (settings.text("discovery-fallback").equals("proxy")) {
+      throw Refusal.invalid("v2 proxy is not supported: --discovery-fallback=proxy");
+    }
+    if (Stream.of(members, domain, String.join(",", service)).filter(s -> !s.isEmpty()).count()
+        > 1) {
+      throw Refusal.invalid(
+          "multiple discovery or bootstrap flags are set. Choose one of \"initial-cluster\","
+              + " \"discovery-endpoints\" or \"discovery-srv\"");
+    }
+    if (token.isEmpty() != service.isEmpty()) {
+      throw Refusal.invalid("both --discovery-token and --discovery-endpoints must be set");
+    }
+    if (!cluster.isEmpty()) {
+      if (settings.isGiven("initial-cluster") || !domain.isEmpty() || !service.isEmpty()) {
+        throw Refusal.invalid(
+            "--join finds the cluster by itself: leave out --initial-cluster and --discovery-...");
+      }
+      builder.join(joinConnection(settings, cluster));
+    } else if (!domain.isEmpty()) {
+      builder.discoverySrv(domain, settings.text("discovery-srv-name"));
+    } else if (!service.isEmpty()) {
+      builder.discoveryService(token, discoveryConnection(settings, service));
+    } else if (!members.isEmpty()) {
+      builder.initialCluster(parseMembers(members));
+    }
+  }
+
+  private static Map<String, List<URI>> parseMembers(String list) throws Refusal {
+    Map<String, List<URI>> members = new TreeMap<>();
+    try {
+      InitialCluster.parse(list).forEach((name, urls) -> members.put(name, Settings.uris(urls)));
+    } catch (ListenUrl.BadUrl e) {
+      throw Refusal.invalid("error setting up initial cluster: " + e.getMessage());
+    }
+    return members;
+  }
+
+  private static ConnectionOptions joinConnection(Settings settings, List<String> endpoints)
+      throws Refusal {
+    ConnectionOptions connection = ConnectionOptions.to(endpoints.toArray(String[]::new));
+    String token = settings.text("join-auth-jwt-token");
+    if (token.isEmpty()) {
+      return withUser(connection, settings, "join");
+    }
+    if (!settings.text("join-user").isEmpty()) {
+      throw Refusal.invalid("--join-user and --join-auth-jwt-token cannot both be set");
+    }
+    return connection.withToken(token);
+  }
+
+  private static ConnectionOptions discoveryConnection(Settings settings, List<String> endpoints)
+      throws Refusal {
+    boolean preferTls = !settings.isOn("discovery-insecure-transport");
+    ConnectionOptions connection =
+        ConnectionOptions.to(
+                endpoints.stream()
+                    .map(
+                        url ->
+                            preferTls && Endpoint.isValid(url) ? Endpoint.preferringTls(url) : url)
+                    .toArray(String[]::new))
+            .withRequestTimeout(settings.duration("discovery-request-timeout"))
+            .withInsecureSkipVerify(settings.isOn("discovery-insecure-skip-tls-verify"));
+    connection =
+        settings.file("discovery-cacert").map(connection::withTrustedCa).orElse(connection);
+    Optional<Settings.KeyPair> keyPair = settings.keyPair("discovery-cert", "discovery-key");
+    if (keyPair.isPresent()) {
+      connection = connection.withCertificate(keyPair.get().certificate(), keyPair.get().key());
+    }
+    return withUser(connection, settings, "discovery");
+  }
+
+  /// Applies `--PREFIX-user` and `--PREFIX-password`. As in etcdctl, the former may be
+  /// `name:password`.
+  private static ConnectionOptions withUser(
+      ConnectionOptions connection, Settings settings, String prefix) throws Refusal {
+    String user = settings.text(prefix + "-user");
+    String password = settings.text(prefix + "-password");
+    if (user.isEmpty() && password.isEmpty()) {
+      return connection;
+    }
+    String[] parts = password.isEmpty() ? user.split(":", 2) : new String[] {user, password};
+    if (parts.length < 2 || parts[0].isEmpty()) {
+      throw Refusal.invalid("--%1$s-user and --%1$s-password must both be set".formatted(prefix));
+    }
+    return connection.withUser(parts[0], parts[1]);
+  }
+}

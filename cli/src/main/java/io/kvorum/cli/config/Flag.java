@@ -1,0 +1,138 @@
+package io.kvorum.cli.config;
+
+import io.kvorum.replica.membership.ListenUrl;
+import java.math.BigInteger;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+
+/// One row of the [FlagTable].
+///
+/// @param initial the default value as text
+/// @param choices the allowed values; if it is empty, all values of the kind are allowed
+/// @param help what the flag is for. Words of the command line are between backticks
+record Flag(
+    String name, Kind kind, String initial, List<String> choices, String help, Policy policy) {
+
+  /// The kind of value that a flag has. The checks are those of Go's `flag` package, so the server
+  /// accepts exactly the values that etcd accepts.
+  enum Kind {
+    BOOL,
+    INT,
+    UINT,
+    UINT32,
+    DURATION,
+    TEXT,
+    URLS;
+
+    private static final BigInteger MAX_UINT64 =
+        BigInteger.ONE.shiftLeft(64).subtract(BigInteger.ONE);
+    private static final BigInteger MAX_UINT32 =
+        BigInteger.ONE.shiftLeft(32).subtract(BigInteger.ONE);
+
+    /// Why `text` is not a value of this kind, in Go's words; empty if it is one.
+    Optional<String> problemWith(String text) {
+      return switch (this) {
+        case TEXT -> Optional.empty();
+        case BOOL -> parseBool(text).isPresent() ? Optional.empty() : Optional.of("parse error");
+        case INT -> parseInteger(text, MIN_INT64, MAX_INT64);
+        case UINT -> parseInteger(text, BigInteger.ZERO, MAX_UINT64);
+        case UINT32 -> parseInteger(text, BigInteger.ZERO, MAX_UINT32);
+        case DURATION ->
+            GoDuration.parse(text).isPresent() ? Optional.empty() : Optional.of("parse error");
+        case URLS -> ListenUrl.problemWith(text);
+      };
+    }
+
+    private static final BigInteger MIN_INT64 = BigInteger.valueOf(Long.MIN_VALUE);
+    private static final BigInteger MAX_INT64 = BigInteger.valueOf(Long.MAX_VALUE);
+
+    /// Parses a boolean as Go's `strconv.ParseBool` does.
+    static Optional<Boolean> parseBool(String text) {
+      return switch (text) {
+        case "1", "t", "T", "true", "TRUE", "True" -> Optional.of(true);
+        case "0", "f", "F", "false", "FALSE", "False" -> Optional.of(false);
+        default -> Optional.empty();
+      };
+    }
+
+    private static Optional<String> parseInteger(String text, BigInteger least, BigInteger most) {
+      Optional<BigInteger> value = integer(text);
+      if (value.isEmpty()) {
+        return Optional.of("parse error");
+      }
+      boolean fits = value.get().compareTo(least) >= 0 && value.get().compareTo(most) <= 0;
+      return fits ? Optional.empty() : Optional.of("value out of range");
+    }
+
+    /// Parses an integer as Go's flags do: decimal, or with a prefix `0x`, `0b`, `0o` or `0`.
+    static Optional<BigInteger> integer(String text) {
+      String digits = text.startsWith("-") || text.startsWith("+") ? text.substring(1) : text;
+      int radix = radixOf(digits);
+      String bare = digits.substring(prefixLength(digits));
+      try {
+        if (bare.startsWith("-") || bare.startsWith("+")) {
+          return Optional.empty();
+        }
+        BigInteger size = new BigInteger(bare.replace("_", ""), radix);
+        return Optional.of(text.startsWith("-") ? size.negate() : size);
+      } catch (NumberFormatException e) {
+        return Optional.empty();
+      }
+    }
+
+    private static int radixOf(String digits) {
+      if (digits.length() < 2 || digits.charAt(0) != '0') {
+        return 10;
+      }
+      return switch (digits.charAt(1)) {
+        case 'x', 'X' -> 16;
+        case 'b', 'B' -> 2;
+        default -> 8;
+      };
+    }
+
+    private static int prefixLength(String digits) {
+      if (digits.length() < 2 || digits.charAt(0) != '0') {
+        return 0;
+      }
+      return switch (digits.charAt(1)) {
+        case 'x', 'X', 'b', 'B', 'o', 'O' -> 2;
+        default -> 1;
+      };
+    }
+  }
+
+  /// What the server does with the value of the flag.
+  sealed interface Policy {
+    /// The value takes effect.
+    record Effective() implements Policy {}
+
+    /// The value has no effect. It is accepted, with a warning if it is not the default; `why`
+    /// gives the reason.
+    record Ignored(String why) implements Policy {}
+
+    /// The server refuses to start if the value is not the default; `why` gives the reason.
+    record Refused(String why) implements Policy {}
+
+    /// An old name of the flag `name`. It is accepted, with a warning.
+    record RenamedTo(String name) implements Policy {}
+
+    /// An old way to set a feature gate. It is accepted, with a warning.
+    record NowGate(String gate) implements Policy {}
+  }
+
+  Flag {
+    choices = List.copyOf(choices);
+  }
+
+  /// Whether log lines must not show the value. That of a user may contain his password.
+  boolean isSecret() {
+    return name.matches(".*-(user|password|auth-jwt-token)");
+  }
+
+  /// The environment variable that sets the flag.
+  String environmentName() {
+    return "ETCD_" + name.toUpperCase(Locale.ROOT).replace('-', '_');
+  }
+}

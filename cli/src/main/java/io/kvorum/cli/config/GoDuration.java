@@ -1,0 +1,106 @@
+package io.kvorum.cli.config;
+
+import java.time.Duration;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/// Parses and formats durations as Go does: `1h30m`, `300ms`, `1.5s`, `0`. Operators use this form
+/// in their settings, and tools expect it in our logs.
+public final class GoDuration {
+  private static final Pattern WHOLE = Pattern.compile("[+-]?([0-9]*\\.?[0-9]*[a-zµμ]+)+");
+  private static final Pattern PART =
+      Pattern.compile("(?=\\.?[0-9])([0-9]*)\\.?([0-9]*)(ns|us|µs|μs|ms|s|m|h)");
+
+  private static final long NANOS_PER_SECOND = 1_000_000_000;
+  private static final int EXACT_DIGITS = 15; // a double can hold this many decimal digits
+
+  private GoDuration() {}
+
+  /// Returns the duration that `text` means. Empty if it is not in Go's syntax, or longer than
+  /// 2^63-1 ns.
+  public static Optional<Duration> parse(String text) {
+    if (text.equals("0") || text.equals("+0") || text.equals("-0")) {
+      return Optional.of(Duration.ZERO);
+    }
+    if (!WHOLE.matcher(text).matches()) {
+      return Optional.empty();
+    }
+    boolean signed = text.startsWith("-") || text.startsWith("+");
+    try {
+      long nanos = sumOfParts(signed ? text.substring(1) : text);
+      return Optional.of(Duration.ofNanos(text.startsWith("-") ? -nanos : nanos));
+    } catch (NumberFormatException | ArithmeticException e) {
+      return Optional.empty();
+    }
+  }
+
+  private static long sumOfParts(String text) {
+    Matcher part = PART.matcher(text);
+    long sum = 0;
+    while (part.lookingAt()) {
+      long unit = nanosPer(part.group(3));
+      long whole = part.group(1).isEmpty() ? 0 : Long.parseLong(part.group(1));
+      sum = Math.addExact(sum, Math.multiplyExact(whole, unit));
+      sum = Math.addExact(sum, fraction(part.group(2), unit));
+      part.region(part.end(), text.length());
+    }
+    if (part.regionStart() < text.length()) {
+      throw new NumberFormatException(text);
+    }
+    return sum;
+  }
+
+  private static long fraction(String digits, long unit) {
+    String exact = digits.substring(0, Math.min(digits.length(), EXACT_DIGITS));
+    return exact.isEmpty()
+        ? 0
+        : (long) (Long.parseLong(exact) * (unit / Math.pow(10, exact.length())));
+  }
+
+  private static long nanosPer(String unit) {
+    return switch (unit) {
+      case "ns" -> 1L;
+      case "us", "µs", "μs" -> 1_000L;
+      case "ms" -> 1_000_000L;
+      case "s" -> NANOS_PER_SECOND;
+      case "m" -> 60_000_000_000L;
+      default -> 3_600_000_000_000L;
+    };
+  }
+
+  /// Returns `duration` in Go's form, which begins with the largest unit that is not zero: `1m0s`,
+  /// `1.5s`, `100ms`.
+  public static String format(Duration duration) {
+    if (duration.isZero()) {
+      return "0s";
+    }
+    String sign = duration.isNegative() ? "-" : "";
+    Duration size = duration.abs();
+    if (size.compareTo(Duration.ofSeconds(1)) < 0) {
+      return sign + belowOneSecond(size.toNanos());
+    }
+    StringBuilder text = new StringBuilder(sign);
+    if (size.toHours() > 0) {
+      text.append(size.toHours()).append('h');
+    }
+    if (size.toMinutes() > 0) {
+      text.append(size.toMinutesPart()).append('m');
+    }
+    long nanos = size.toSecondsPart() * NANOS_PER_SECOND + size.toNanosPart();
+    return text.append(decimal(nanos, NANOS_PER_SECOND)).append('s').toString();
+  }
+
+  private static String belowOneSecond(long nanos) {
+    if (nanos >= 1_000_000) {
+      return decimal(nanos, 1_000_000) + "ms";
+    }
+    return nanos >= 1_000 ? decimal(nanos, 1_000) + "µs" : nanos + "ns";
+  }
+
+  /// Returns `value / unit` without zeros at the end. The unit must be a power of ten.
+  private static String decimal(long value, long unit) {
+    String fraction = Long.toString(unit + value % unit).substring(1).replaceFirst("0+$", "");
+    return value / unit + (fraction.isEmpty() ? "" : "." + fraction);
+  }
+}

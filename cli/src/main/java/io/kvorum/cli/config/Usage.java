@@ -1,0 +1,86 @@
+package io.kvorum.cli.config;
+
+import java.util.Locale;
+import java.util.Optional;
+
+/// The texts of `--help` and `--version`.
+final class Usage {
+  static final String LINE =
+      """
+      Usage:
+
+        kvorum server [flags]
+          Start a member.
+
+        kvorum server --version
+          Show the version of the server.
+
+        kvorum server --help
+          Show the flags of the server.
+
+        kvorum server --config-file FILE
+          Start a member with the settings of a file. Note that if a configuration file is provided, other command line flags and environment variables will be ignored.
+      """;
+
+  /// The version in the manifest of the jar. Classes that run without a jar have none.
+  private static final String REVISION =
+      Optional.ofNullable(Usage.class.getPackage().getImplementationVersion())
+          .orElse("Not provided");
+
+  private Usage() {}
+
+  static String flags(FlagTable table) {
+    StringBuilder text = new StringBuilder();
+    table
+        .sections()
+        .forEach(
+            (section, flags) -> {
+              text.append('\n').append(section).append(":\n");
+              flags.forEach(flag -> append(text, flag));
+            });
+    return text.toString();
+  }
+
+  /// Old names get a single line, because they only lead to other flags.
+  private static void append(StringBuilder text, Flag flag) {
+    String fate =
+        switch (flag.policy()) {
+          case Flag.Policy.Effective effective -> "";
+          case Flag.Policy.Ignored(var why) -> "No effect: " + why + ".";
+          case Flag.Policy.Refused(var why) -> "Refused: " + why + ".";
+          case Flag.Policy.RenamedTo(var name) -> "Deprecated: use --" + name + ".";
+          case Flag.Policy.NowGate(var gate) ->
+              "Deprecated: use --feature-gates=" + gate + "=true.";
+        };
+    text.append("  --").append(flag.name());
+    if (!flag.help().isEmpty()) {
+      text.append(" '").append(flag.initial()).append("'\n   ");
+      text.append(' ').append(flag.help().replace("`", ""));
+    }
+    text.append(fate.isEmpty() ? "" : " ").append(fate).append('\n');
+  }
+
+  /// Returns four lines. Tools parse the first one.
+  static String version(String etcdVersion) {
+    return """
+        etcd Version: %s
+        Git SHA: %s
+        Go Version: none (Kvorum on Java %s)
+        Go OS/Arch: %s/%s
+        """
+        .formatted(etcdVersion, REVISION, Runtime.version(), operatingSystem(), architecture());
+  }
+
+  private static String operatingSystem() {
+    String name = System.getProperty("os.name", "unknown").toLowerCase(Locale.ROOT);
+    return name.startsWith("mac") ? "darwin" : name.replace(' ', '-');
+  }
+
+  private static String architecture() {
+    return switch (System.getProperty("os.arch", "unknown")) {
+      case "amd64", "x86_64" -> "amd64";
+      case "aarch64" -> "arm64";
+      case String other -> other;
+    };
+  }
+}

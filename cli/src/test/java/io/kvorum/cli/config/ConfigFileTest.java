@@ -1,0 +1,264 @@
+package io.kvorum.cli.config;
+
+import static io.kvorum.cli.config.ParsedFlags.config;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kvorum.server.config.MemberConfig;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// The rules for the configuration file in spec/operations.md §1.1.
+class ConfigFileTest {
+  @TempDir Path directory;
+
+  private CommandLine parse(String yaml, String... more) throws IOException {
+    Path file = directory.resolve("member.yaml");
+    Files.writeString(file, yaml);
+    List<String> arguments = new ArrayList<>(List.of(more));
+    arguments.add("--config-file=" + file);
+    return ServerFlags.parse(arguments, Map.of("ETCD_NAME", "from-env"), Optional::empty);
+  }
+
+  @Test
+  void file_given_replacesFlagsAndEnvironment() throws Exception {
+    String yaml =
+        """
+        Name: from-file
+        data-dir: /tmp/d7
+        grpc-keepalive-interval: 3000000000
+        quota-backend-bytes: 4096
+        log-outputs: [stdout, /tmp/x.log]
+        socket-options:
+          reuse-port: true
+        feature-gates: InitialCorruptCheck=true
+        unheard-of: 7
+        """;
+
+    CommandLine parsed = parse(yaml, "--name=from-flag");
+
+    MemberConfig config = config(parsed);
+    assertThat(config.identity().name()).isEqualTo("from-file");
+    assertThat(config.listeners().keepAlive().interval()).isEqualTo(Duration.ofSeconds(3));
+    assertThat(config.listeners().reusePort()).isTrue();
+    assertThat(config.storage().quotaBytes()).hasValue(4096);
+    assertThat(((CommandLine.Run) parsed).logging().outputs()).hasSize(2);
+    assertThat(config.gates().isOn("InitialCorruptCheck")).isTrue();
+  }
+
+  @Test
+  void discoveryService_given_isReadFromItsNestedMaps() throws Exception {
+    String yaml =
+        """
+        discovery-config:
+          token: t
+          client:
+            endpoints: [http://a:1, b:1]
+            request-timeout: 3000000000
+            secure:
+              cacert: ca.crt
+              insecure-transport: false
+        """;
+
+    CommandLine parsed = parse(yaml);
+
+    assertThat(config(parsed).identity().discovery())
+        .isEqualTo(
+            new MemberConfig.Discovery.Registry(
+                "t",
+                new MemberConfig.Discovery.AskedCluster(
+                    List.of("http://a:1", "https://b:1"),
+                    Duration.ofSeconds(3),
+                    Optional.of(Path.of("ca.crt")),
+                    Optional.empty(),
+                    false,
+                    Optional.empty())));
+  }
+
+  @Test
+  void discoveryServiceWithUser_given_isAskedAsThisUser() throws Exception {
+    CommandLine parsed =
+        parse(
+            """
+            discovery-config:
+              token: t
+              client:
+                endpoints: [a:1]
+                auth: {username: u, password: p}
+            """);
+
+    assertThat(config(parsed).identity().discovery())
+        .extracting(discovery -> ((MemberConfig.Discovery.Registry) discovery).service().user())
+        .isEqualTo(Optional.of(new MemberConfig.Discovery.KnownUser.WithPassword("u", "p")));
+  }
+
+  @Test
+  void jsonFile_given_isReadAsYaml() throws Exception {
+    CommandLine parsed = parse("{\"name\": \"j1\", \"max-txn-ops\": 9}");
+
+    assertThat(config(parsed).requests().maxTxnOperations()).isEqualTo(9);
+  }
+
+  @Test
+  void durationWithAUnit_given_isRefused() throws Exception {
+    CommandLine parsed = parse("grpc-keepalive-timeout: 10m");
+
+    assertThat(((CommandLine.Refuse) parsed).reason().toString())
+        .contains("grpc-keepalive-timeout: durations are integers of nanoseconds");
+  }
+
+  @Test
+  void peerCertificateInNestedMap_given_setsThePeerFlag() throws Exception {
+    CommandLine parsed =
+        parse("peer-transport-security:\n  allowed-cn: [a, b]\nclient-transport-security: {}\n");
+
+    assertThat(config(parsed).encryption().members().trust().commonNames())
+        .containsExactly("a", "b");
+  }
+
+  /// The settings of etcd's sample file, except names, URLs and directories.
+  @Test
+  void settingsOfEtcdsSampleFile_given_startAMember() throws Exception {
+    CommandLine parsed =
+        parse(
+            """
+            name: n1
+            data-dir: n1.data
+            wal-dir:
+            listen-peer-urls: http://127.0.0.1:34001
+            listen-client-urls: http://127.0.0.1:34000
+            initial-advertise-peer-urls: http://127.0.0.1:34001
+            advertise-client-urls: http://127.0.0.1:34000
+            max-snapshots: 5
+            max-wals: 5
+            cors:
+            discovery:
+            discovery-fallback: 'proxy'
+            discovery-proxy:
+            discovery-srv:
+            initial-cluster:
+            strict-reconfig-check: false
+            enable-pprof: true
+            proxy: 'off'
+            proxy-failure-wait: 5000
+            proxy-refresh-interval: 30000
+            proxy-dial-timeout: 1000
+            proxy-write-timeout: 5000
+            proxy-read-timeout: 0
+            client-transport-security: {cert-file: , client-cert-auth: false, auto-tls: false}
+            peer-transport-security: {cert-file: , client-cert-auth: false, auto-tls: false}
+            self-signed-cert-validity: 1
+            log-level: debug
+            logger: zap
+            log-outputs: [stderr]
+            force-new-cluster: false
+            auto-compaction-mode: periodic
+            auto-compaction-retention: "1"
+            cipher-suites: [TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256, TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384]
+            tls-min-version: 'TLS1.2'
+            tls-max-version: 'TLS1.3'
+            """);
+
+    MemberConfig config = config(parsed);
+    assertThat(config.identity().cluster()).hasToString("n1=http://127.0.0.1:34001");
+    assertThat(config.encryption().clients().protocols().cipherSuites()).hasSize(2);
+  }
+
+  /// All other keys that etcd 3.7 reads from its file, each with a value that etcd accepts.
+  @Test
+  void everyOtherKeyOfEtcdsFile_given_isAccepted() throws Exception {
+    CommandLine parsed =
+        parse(
+            """
+            snapshot-count: 10000
+            snapshot-catchup-entries: 5000
+            heartbeat-interval: 100
+            election-timeout: 1000
+            initial-election-tick-advance: true
+            backend-batch-interval: 100000000
+            backend-batch-limit: 10000
+            backend-bbolt-freelist-type: map
+            quota-backend-bytes: 0
+            max-txn-ops: 128
+            max-request-bytes: 1572864
+            max-concurrent-streams: 4294967295
+            initial-cluster-state: new
+            initial-cluster-token: etcd-cluster
+            discovery-srv-name:
+            discovery-config:
+              token: t
+              client:
+                endpoints: [http://127.0.0.1:1]
+                request-timeout: 5000000000
+                dial-timeout: 2000000000
+                keepalive-time: 2000000000
+                keepalive-timeout: 6000000000
+                max-request-bytes: 1
+                max-recv-bytes: 1
+                secure: {cert: , server-name: , insecure-transport: true}
+                auth: {username: , password: , token: }
+            grpc-keepalive-min-time: 5000000000
+            grpc-keepalive-interval: 7200000000000
+            grpc-keepalive-timeout: 20000000000
+            socket-options: {reuse-port: false, reuse-address: false}
+            pre-vote: true
+            auth-token: simple
+            bcrypt-cost: 10
+            auth-token-ttl: 300
+            corrupt-check-time: 0
+            compact-hash-check-time: 60000000000
+            compaction-batch-limit: 1000
+            compaction-sleep-interval: 10000000
+            watch-progress-notify-interval: 600000000000
+            warning-apply-duration: 100000000
+            warning-unary-request-duration: 300000000
+            bootstrap-defrag-threshold-megabytes: 0
+            max-learners: 1
+            metrics: basic
+            listen-metrics-urls: ''
+            listen-client-http-urls: ''
+            host-whitelist: '*'
+            enable-distributed-tracing: false
+            distributed-tracing-address: localhost:4317
+            distributed-tracing-service-name: etcd
+            distributed-tracing-instance-id: ''
+            distributed-tracing-sampling-rate: 0
+            log-format: json
+            enable-log-rotation: false
+            log-rotation-config-json: '{"maxsize": 100, "maxage": 0, "maxbackups": 0, "localtime": false, "compress": false}'
+            enable-grpc-gateway: true
+            unsafe-no-fsync: false
+            downgrade-check-time: 5000000000
+            memory-mlock: false
+            v2-deprecation: write-only-drop-data
+            feature-gates: InitialCorruptCheck=true
+            """);
+
+    assertThat(parsed).isInstanceOf(CommandLine.Run.class);
+    assertThat(config(parsed).requests().sizes().requestBytes()).isEqualTo(1_572_864);
+  }
+
+  @Test
+  void brokenFile_given_isRefusedWithItsPath() throws Exception {
+    CommandLine parsed = parse("a: [1");
+
+    assertThat(((CommandLine.Refuse) parsed).reason().message())
+        .isEqualTo("failed to load the configuration file");
+  }
+
+  @Test
+  void missingFile_given_isRefused() {
+    CommandLine parsed =
+        ServerFlags.parse(
+            List.of("--config-file", directory + "/none.yaml"), Map.of(), Optional::empty);
+
+    assertThat(parsed).isInstanceOf(CommandLine.Refuse.class);
+  }
+}

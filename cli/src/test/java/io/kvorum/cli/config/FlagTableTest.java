@@ -1,0 +1,92 @@
+package io.kvorum.cli.config;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kvorum.cli.config.Flag.Policy;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Test;
+
+/// The help of the server and the tables of spec/operations.md §1 are made from the [FlagTable].
+class FlagTableTest {
+  private static final Path PAGE = Path.of("..", "docs", "spec", "operations.md");
+
+  /// Gets the page as it should be. If the test fails, copy it to `docs/spec`.
+  private static final Path MADE = Path.of("target", "operations.md");
+
+  @Test
+  void tablesOfTheSpecification_comparedWithTheFlags_areTheSame() throws IOException {
+    String page = Files.readString(PAGE);
+    String made = page;
+
+    for (Map.Entry<String, List<Flag>> section : FlagTable.SERVER.sections().entrySet()) {
+      made = withTable(made, section.getKey(), section.getValue());
+    }
+
+    if (!made.equals(page)) {
+      Files.createDirectories(Path.of("target"));
+      Files.writeString(MADE, made);
+    }
+    assertThat(page.lines())
+        .as("copy cli/%s to docs/spec", MADE)
+        .containsExactlyElementsOf(made.lines().toList());
+  }
+
+  /// Replaces the first table of a section.
+  private static String withTable(String page, String section, List<Flag> flags) {
+    Matcher table =
+        Pattern.compile(
+                "(### [0-9.]+ "
+                    + Pattern.quote(section)
+                    + "\n[^#]*?\n(?:\\|---){4}\\|\n)(?:\\|.*\n)*")
+            .matcher(page);
+    assertThat(table.find()).as("a table in the section %s", section).isTrue();
+    return page.substring(0, table.end(1)) + rows(flags) + page.substring(table.end());
+  }
+
+  /// Returns one row for each flag. Neighbours that differ only in their names share a row.
+  private static String rows(List<Flag> flags) {
+    StringBuilder rows = new StringBuilder();
+    List<String> names = new ArrayList<>();
+    for (int i = 0; i < flags.size(); i++) {
+      names.add("`" + flags.get(i).name() + "`");
+      String about = about(flags.get(i));
+      if (i + 1 == flags.size() || !about(flags.get(i + 1)).equals(about)) {
+        rows.append("| ").append(String.join(", ", names)).append(about);
+        names.clear();
+      }
+    }
+    return rows.toString();
+  }
+
+  private static String about(Flag flag) {
+    String initial = flag.initial().isEmpty() ? "" : "`" + flag.initial() + "`";
+    String fate =
+        switch (flag.policy()) {
+          case Policy.Effective _ -> "yes";
+          case Policy.Ignored(var why) -> "no effect: " + why;
+          case Policy.Refused(var why) -> "refused: " + why;
+          case Policy.RenamedTo(var name) -> "means `--" + name + "`";
+          case Policy.NowGate(var gate) -> "means `--feature-gates=" + gate + "`";
+        };
+    String cells = " | " + String.join(" | ", initial, flag.help(), fate) + " |\n";
+    return cells.replaceAll("\\|  (?=\\|)", "| ");
+  }
+
+  @Test
+  void help_printed_hasEveryFlagWithItsMeaning() {
+    String help = Usage.flags(FlagTable.SERVER);
+
+    for (Flag flag : FlagTable.SERVER.all()) {
+      assertThat(help)
+          .contains("\n  --" + flag.name() + " ")
+          .contains(flag.help().replace("`", ""));
+    }
+  }
+}

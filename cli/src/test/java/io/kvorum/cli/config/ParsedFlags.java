@@ -1,0 +1,78 @@
+package io.kvorum.cli.config;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
+import io.kvorum.server.BuilderInternals;
+import io.kvorum.server.ConfigException;
+import io.kvorum.server.config.MemberConfig;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.slf4j.LoggerFactory;
+
+/// Parses flags and environment variables, and resolves the builder as starting a server would.
+final class ParsedFlags {
+  private ParsedFlags() {}
+
+  static CommandLine parse(Map<String, String> environment, String... arguments) {
+    return ServerFlags.parse(List.of(arguments), environment, () -> Optional.of("10.9.8.7"));
+  }
+
+  static CommandLine.Run run(String... arguments) {
+    CommandLine parsed = parse(Map.of(), arguments);
+    assertThat(parsed).isInstanceOf(CommandLine.Run.class);
+    return (CommandLine.Run) parsed;
+  }
+
+  static MemberConfig config(CommandLine parsed) {
+    assertThat(parsed).isInstanceOf(CommandLine.Run.class);
+    return BuilderInternals.resolve(((CommandLine.Run) parsed).builder());
+  }
+
+  static MemberConfig config(String... arguments) {
+    return config(run(arguments));
+  }
+
+  static String refusal(Map<String, String> environment, String... arguments) {
+    CommandLine parsed = parse(environment, arguments);
+    if (!(parsed instanceof CommandLine.Refuse refuse)) {
+      return String.valueOf(assertThrows(ConfigException.class, () -> config(parsed)).getMessage());
+    }
+    return refuse.reason().fields().stream()
+        .filter(field -> field.key().equals("error"))
+        .map(Notice.Field::value)
+        .findFirst()
+        .orElse(refuse.reason().message());
+  }
+
+  /// Returns the warnings of the flag parser.
+  static List<String> warnings(CommandLine.Run run) {
+    return run.notices().stream()
+        .filter(notice -> notice.severity() == Notice.Severity.WARN)
+        .map(notice -> notice.message() + " " + notice.fields())
+        .toList();
+  }
+
+  /// Returns the warnings that the library logs for these flags.
+  static List<String> loggedWarnings(String... arguments) {
+    Logger logger = (Logger) LoggerFactory.getLogger("io.kvorum.server");
+    ListAppender<ILoggingEvent> appender = new ListAppender<>();
+    appender.start();
+    logger.setLevel(Level.WARN);
+    logger.addAppender(appender);
+    try {
+      var _ = config(arguments);
+    } finally {
+      logger.detachAppender(appender);
+      logger.setLevel(null);
+    }
+    return appender.list.stream()
+        .map(event -> event.getFormattedMessage() + " " + event.getKeyValuePairs())
+        .toList();
+  }
+}

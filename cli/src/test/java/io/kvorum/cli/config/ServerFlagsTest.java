@@ -1,0 +1,450 @@
+package io.kvorum.cli.config;
+
+import static io.kvorum.cli.config.ParsedFlags.config;
+import static io.kvorum.cli.config.ParsedFlags.loggedWarnings;
+import static io.kvorum.cli.config.ParsedFlags.parse;
+import static io.kvorum.cli.config.ParsedFlags.refusal;
+import static io.kvorum.cli.config.ParsedFlags.run;
+import static io.kvorum.cli.config.ParsedFlags.warnings;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kvorum.cli.logging.LogConfig;
+import io.kvorum.replica.limits.RequestSizes;
+import io.kvorum.server.BuilderInternals;
+import io.kvorum.server.KvorumServer;
+import io.kvorum.server.config.FeatureGates;
+import io.kvorum.server.config.MemberConfig;
+import io.kvorum.server.config.MemberConfig.TokenKind;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/// The rules for flags and environment variables in spec/operations.md §1.1–§1.6, §5.15.
+class ServerFlagsTest {
+  @Test
+  void requestSizeTooLargeForTheHeap_parsed_isRefusedWithTheLimit() {
+    long heapBytes = Runtime.getRuntime().maxMemory();
+    long tooMany = RequestSizes.mostRequestBytes(heapBytes) + 1;
+
+    assertThat(refusal(Map.of(), "--max-request-bytes=" + tooMany))
+        .contains("--max-request-bytes must be at most " + (tooMany - 1));
+  }
+
+  @Test
+  void separateHttpUrls_parsed_clientUrlsServeOnlyGrpc() {
+    MemberConfig.Listeners together = config().listeners();
+    MemberConfig.Listeners apart =
+        config("--listen-client-http-urls=http://localhost:2383").listeners();
+
+    assertThat(together.served())
+        .extracting(MemberConfig.Listeners.Served::traffic)
+        .containsExactly("grpc+http");
+    assertThat(apart.served())
+        .extracting(served -> served.url().port() + " " + served.traffic())
+        .containsExactly("2379 grpc", "2383 http");
+  }
+
+  @Test
+  void noArguments_parsed_givesEtcdsDefaults() {
+    MemberConfig config = config();
+
+    assertThat(config.identity().name()).isEqualTo("default");
+    assertThat(config.identity().dataDirectory()).isEqualTo(Path.of("default.etcd"));
+    assertThat(config.identity().logDirectory()).isEqualTo(Path.of("default.etcd/member/wal"));
+    assertThat(config.identity().cluster()).hasToString("default=http://localhost:2380");
+    assertThat(config.listeners().clientUrls()).hasToString("[http://localhost:2379]");
+    assertThat(config.listeners().keepAlive())
+        .isEqualTo(
+            new MemberConfig.KeepAlive(
+                Duration.ofSeconds(5), Duration.ofHours(2), Duration.ofSeconds(20)));
+    assertThat(config.consensus().requestTimeout()).isEqualTo(Duration.ofSeconds(7));
+    assertThat(config.storage().quotaBytes()).isEqualTo(OptionalLong.of(2_147_483_648L));
+    assertThat(config.storage().compaction()).isEqualTo(new MemberConfig.AutoCompaction.Off());
+    assertThat(config.requests().sizes().requestBytes()).isEqualTo(1_572_864);
+    assertThat(config.requests().maxTxnOperations()).isEqualTo(128);
+    assertThat(config.requests().maxConcurrentStreams()).isEqualTo(4_294_967_295L);
+    assertThat(config.requests().watchProgressInterval()).isEqualTo(Duration.ofMinutes(10));
+    assertThat(run().logging()).isEqualTo(LogConfig.defaults());
+    assertThat(config.gates().isOn("FastLeaseKeepAlive")).isTrue();
+    assertThat(config.reportedVersion()).isEqualTo("3.7.0");
+  }
+
+  @Test
+  void memoryForAnswersAndNetwork_parsed_leavesAReserveForPeers() {
+    MemberConfig.Requests requests =
+        config("--kvorum-read-memory-bytes=50000000", "--kvorum-network-memory-bytes=30000000")
+            .requests();
+
+    assertThat(requests.clientMemoryBytes(512 << 20)).isEqualTo(30_000_000);
+    assertThat(requests.clientMemoryBytes(80_000_000)).isEqualTo(20_000_000);
+    assertThat(requests.directMemoryBytes()).isGreaterThan(87_500_000 + (32 << 20));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"-name=n1", "--name=n1", "-name n1", "--name n1", "--name=x --name=n1"})
+  void flagInEachSpelling_parsed_isUsed(String line) {
+    assertThat(config(line.split(" ")).identity().name()).isEqualTo("n1");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"", "=true", "=1", "=t", "=T", "=TRUE", "=True"})
+  void booleanInEachSpelling_parsed_isOn(String suffix) {
+    assertThat(config("--unsafe-no-fsync" + suffix).storage().durability())
+        .isEqualTo(MemberConfig.Durability.NO_FSYNC);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "--nonsense|flag provided but not defined: -nonsense",
+        "--name|flag needs an argument: -name",
+        "--pre-vote=maybe|invalid boolean value \"maybe\" for -pre-vote: parse error",
+        "--max-txn-ops=many|invalid value \"many\" for flag -max-txn-ops: parse error",
+        "--max-txn-ops=-1|invalid value \"-1\" for flag -max-txn-ops: value out of range",
+        "--grpc-keepalive-timeout=7"
+            + "|invalid value \"7\" for flag -grpc-keepalive-timeout: parse error",
+        "--=x|bad flag syntax: --=x",
+        "---name=x|bad flag syntax: ---name=x",
+        "--initial-cluster-state=old"
+            + "|invalid value \"old\" for flag -initial-cluster-state: invalid value \"old\"",
+        "--listen-peer-urls=ftp://h:1|invalid value \"ftp://h:1\" for flag -listen-peer-urls:"
+            + " URL scheme must be http, https, unix, or unixs: ftp://h:1",
+      })
+  void unusableFlag_parsed_printsUsageAndExits2(String flag, String message) {
+    CommandLine parsed = parse(Map.of(), flag);
+
+    assertThat(parsed).isInstanceOf(CommandLine.Print.class);
+    CommandLine.Print print = (CommandLine.Print) parsed;
+    assertThat(print.exitCode()).isEqualTo(2);
+    assertThat(print.standardError()).startsWith(message + "\n").contains("Usage:");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"--pre-vote false", "-- false", "false", "--name=n1 false --pre-vote"})
+  void leftoverWord_parsed_exits1WithItsText(String line) {
+    assertThat(parse(Map.of(), line.split(" ")))
+        .isEqualTo(new CommandLine.Print("", "\"false\" is not a valid flag\n", 1));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"-h", "--help", "-help"})
+  void help_parsed_printsAllFlagsAndExits0(String flag) {
+    CommandLine.Print print = (CommandLine.Print) parse(Map.of(), flag);
+
+    assertThat(print.exitCode()).isZero();
+    assertThat(print.standardOutput()).contains("--quota-backend-bytes '0'", "--cors '*'");
+    assertThat(print.standardError()).startsWith("Usage:");
+  }
+
+  @Test
+  void version_parsed_printsFourLinesLikeEtcd() {
+    CommandLine.Print print = (CommandLine.Print) parse(Map.of(), "--version");
+
+    assertThat(print.exitCode()).isZero();
+    assertThat(print.standardOutput().lines()).hasSize(4).startsWith("etcd Version: 3.7.0");
+    assertThat(print.standardOutput().lines()).last().asString().startsWith("Go OS/Arch: ");
+  }
+
+  @Test
+  void variable_flagNotGiven_isUsed() {
+    CommandLine parsed = parse(Map.of("ETCD_NAME", "n7", "ETCD_WAL_DIR", ""));
+
+    MemberConfig config = config(parsed);
+    assertThat(config.identity().name()).isEqualTo("n7");
+    assertThat(config.identity().logDirectory()).isEqualTo(Path.of("n7.etcd/member/wal"));
+  }
+
+  @Test
+  void variable_flagAlsoGiven_refusesTheStart() {
+    assertThat(refusal(Map.of("ETCD_NAME", "n7"), "--name=n8"))
+        .isEqualTo(
+            "conflicting environment variable is shadowed by corresponding command-line flag"
+                + " (either unset environment variable or disable flag))");
+  }
+
+  @Test
+  void unknownVariables_parsed_onlyCauseWarnings() {
+    CommandLine parsed =
+        parse(Map.of("ETCD_UNSUPPORTED_ARCH", "arm64", "ETCD_VERSION", "v3", "PATH", "/bin"));
+
+    assertThat(warnings((CommandLine.Run) parsed))
+        .contains(
+            "unrecognized environment variable [Field[key=environment-variable,"
+                + " value=ETCD_UNSUPPORTED_ARCH]]",
+            "unrecognized environment variable [Field[key=environment-variable,"
+                + " value=ETCD_VERSION]]");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "--listen-client-urls=http://127.0.0.1:1"
+            + "|--advertise-client-urls is required when --listen-client-urls is set explicitly",
+        "--listen-peer-urls=http://example.com:1|expected IP in URL for binding"
+            + " (http://example.com:1), please set --listen-peer-urls to an IP",
+        "--listen-peer-urls=https://127.0.0.1:1|TLS key/cert (--peer-cert-file, --peer-key-file)"
+            + " must be provided for peer url https://127.0.0.1:1 with HTTPS scheme",
+        "--listen-client-http-urls=unixs://s|TLS key/cert (--cert-file, --key-file) must be"
+            + " provided for client url unixs://s with HTTPS scheme",
+        "--listen-metrics-urls=https://127.0.0.1:1|client TLS key/cert (--cert-file, --key-file)"
+            + " must be provided for metrics secure url",
+        "--cert-file=c|--cert-file and --key-file must both be set",
+        "--tls-min-version=TLS1.1|unexpected TLS version \"TLS1.1\" (must be one of: TLS1.2, TLS1.3)",
+        "--cipher-suites=TLS_NONE|unexpected TLS cipher suite \"TLS_NONE\"",
+        "--cipher-suites=TLS_RSA_WITH_RC4_128_SHA"
+            + "|none of the cipher suites is supported: [TLS_RSA_WITH_RC4_128_SHA]",
+        "--heartbeat-interval=0|--heartbeat-interval must be >0 (set to 0ms)",
+        "--election-timeout=50001"
+            + "|--election-timeout[50001ms] is too long, and should be set less than 50000ms",
+        "--heartbeat-interval=201|--election-timeout[1000ms] should be at least as 5 times as"
+            + " --heartbeat-interval[201ms]",
+        "--heartbeat-interval=3689348814741910324|--election-timeout[1000ms] should be at least as"
+            + " 5 times as --heartbeat-interval[3689348814741910324ms]",
+        "--auto-compaction-mode=x|unknown auto-compaction-mode \"x\"",
+        "--auto-compaction-retention=x"
+            + "|error parsing CompactionRetention: time: invalid duration \"x\"",
+        "--auto-compaction-retention=2562048"
+            + "|error parsing CompactionRetention: time: invalid duration \"2562048\"",
+        "--max-request-bytes=0|--max-request-bytes must be >0 (set to 0)",
+        "--compact-hash-check-time=0s|--compact-hash-check-time must be >0 (set to 0s)",
+        "--snapshot-interval=0|--snapshot-interval must be >0 (set to 0s)",
+        "--snapshot-keep=0|--snapshot-keep must be >0 (set to 0)",
+        "--feature-gates=NoSuch=true|unrecognized feature gate: NoSuch",
+        "--feature-gates=LeaseCheckpointPersist=true"
+            + "|setting LeaseCheckpointPersist requires LeaseCheckpoint to be on",
+        "--logger=capnslog|unknown logger option \"capnslog\"",
+        "--log-level=loud|unrecognized level: \"loud\"",
+        "--log-outputs=default,stdout|multi logoutput for \"default\" is not supported yet",
+        "--enable-log-rotation|--log-outputs requires a single file path when"
+            + " --enable-log-rotation is set",
+        "--auth-token=other|auth: invalid auth options",
+        "--auth-token=jwt,sign-method=RS256,ttl|auth: invalid auth options",
+        "--auth-token=jwt,sign-method=RS256,sign-method=RS256|auth: invalid auth options",
+        "--auth-token=jwt,sign-method=RS256,ttl=5|auth: invalid auth options",
+        "--auth-token=jwt,priv-key=k|auth: invalid auth signature method",
+        "--auth-token=jwt,sign-method=none|auth: invalid auth signature method",
+        "--discovery=http://example.com/t|--discovery is refused: this service is gone, use"
+            + " --discovery-token and --discovery-endpoints",
+        "--discovery-srv=a/b|--discovery-srv is no domain name: a/b",
+        "--discovery-token=t|both --discovery-token and --discovery-endpoints must be set",
+        "--discovery-endpoints=a:1|both --discovery-token and --discovery-endpoints must be set",
+        "--discovery-fallback=proxy|v2 proxy is not supported: --discovery-fallback=proxy",
+        "--initial-cluster=n1|error setting up initial cluster: empty URL given for \"n1\"",
+        "--kvorum-etcd-version=4.0.0"
+            + "|--kvorum-etcd-version must look like 3.6.5 (set to 4.0.0)",
+      })
+  void valuesThatDoNotFit_parsed_refuseTheStart(String flag, String error) {
+    assertThat(refusal(Map.of(), flag)).isEqualTo(error);
+  }
+
+  @Test
+  void certificatesWithHttpUrls_parsed_causeEtcdsWarnings() {
+    List<String> warnings =
+        loggedWarnings(
+            "--cert-file=c", "--key-file=k", "--peer-auto-tls", "--peer-client-cert-auth");
+
+    assertThat(warnings)
+        .contains(
+            "scheme is http or unix while key and cert files are present; ignoring key and cert"
+                + " files [client-url=\"http://localhost:2379\"]",
+            "scheme is HTTP while key and cert files are present; ignoring key and cert files"
+                + " [peer-url=\"http://localhost:2380\"]",
+            "scheme is HTTP while --peer-client-cert-auth is enabled; ignoring client cert auth for"
+                + " this URL [peer-url=\"http://localhost:2380\"]");
+  }
+
+  @Test
+  void insecureCipherSuites_parsed_areIgnoredWithOneWarning() {
+    String flag =
+        "--cipher-suites=TLS_RSA_WITH_AES_128_GCM_SHA256,TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305,"
+            + "TLS_ECDHE_RSA_WITH_3DES_EDE_CBC_SHA,TLS_ECDHE_ECDSA_WITH_RC4_128_SHA";
+
+    assertThat(config(flag).encryption().clients().protocols().cipherSuites())
+        .containsExactly("TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305_SHA256");
+    assertThat(loggedWarnings(flag))
+        .filteredOn(warning -> warning.startsWith("ignoring insecure cipher suites"))
+        .singleElement()
+        .asString()
+        .contains("TLS_RSA_WITH_AES_128_GCM_SHA256", "3DES", "RC4");
+  }
+
+  @Test
+  void kindsOfTokens_parsed_haveTheirOptions() {
+    assertThat(logins("--auth-token=simple", "--auth-token-ttl=60", "--client-cert-auth"))
+        .isEqualTo(new MemberConfig.Logins(new TokenKind.Simple(Duration.ofMinutes(1)), 10, true));
+    assertThat(logins("--auth-token-ttl=0").tokens())
+        .isEqualTo(new TokenKind.Simple(Duration.ofMinutes(5)));
+    assertThat(logins("--auth-token=jwt,pub-key=p,priv-key=k,sign-method=ES256,ttl=10m").tokens())
+        .isEqualTo(
+            new TokenKind.Signed(
+                "ES256",
+                Optional.of(Path.of("p")),
+                Optional.of(Path.of("k")),
+                Duration.ofMinutes(10)));
+    assertThat(warnings(run("--auth-token=jwt,sign-method=HS256,priv-key=k,expiry=5m")))
+        .contains("unknown JWT options [Field[key=keys, value=expiry]]");
+  }
+
+  private static MemberConfig.Logins logins(String... flags) {
+    return config(flags).requests().logins();
+  }
+
+  @Test
+  void argumentUnreadableInTheLocale_parsed_saysHowToStart() {
+    CommandLine parsed = parse(Map.of(), "--name=n\uFFFD\uFFFDd");
+
+    assertThat(((CommandLine.Print) parsed).standardError()).contains("start with LC_ALL=C.UTF-8");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "periodic, 0, Off[]",
+    "periodic, 3, Periodic[retention=PT3H]",
+    "periodic, 30m, Periodic[retention=PT30M]",
+    "periodic, 2562047, Periodic[retention=PT2562047H]",
+    "periodic, 500ms, Periodic[retention=PT1S]",
+    "revision, 1000, Revisions[revisions=1000]",
+  })
+  void autoCompaction_parsed_dependsOnTheMode(String mode, String retention, String expected) {
+    MemberConfig config =
+        config("--auto-compaction-mode=" + mode, "--auto-compaction-retention=" + retention);
+
+    assertThat(config.storage().compaction()).hasToString(expected);
+  }
+
+  @Test
+  void retentionTooLarge_inRevisions_refusesTheStart() {
+    String error =
+        refusal(
+            Map.of(),
+            "--auto-compaction-mode=revision",
+            "--auto-compaction-retention=99999999999999999999");
+
+    assertThat(error)
+        .isEqualTo(
+            "error parsing CompactionRetention: not a number of revisions: 99999999999999999999");
+  }
+
+  @Test
+  void oldSpellings_parsed_meanTheNewNamesAndWarn() {
+    CommandLine.Run run =
+        run(
+            "--experimental-watch-progress-notify-interval=5s",
+            "--experimental-initial-corrupt-check=true",
+            "--experimental-warning-apply-duration=250ms",
+            "--name=n1");
+
+    assertThat(config(run).requests().watchProgressInterval()).isEqualTo(Duration.ofSeconds(5));
+    assertThat(config(run).gates().isOn("InitialCorruptCheck")).isTrue();
+    assertThat(config(run).observation().slowApply()).isEqualTo(Duration.ofMillis(250));
+    assertThat(warnings(run)).hasSize(3).allMatch(text -> text.startsWith("deprecated flag"));
+  }
+
+  @Test
+  void flagsWithoutEffect_parsed_warnOnceEach() {
+    CommandLine.Run run =
+        run(
+            "--name=n1",
+            "--compaction-batch-limit=7",
+            "--max-snapshots=5",
+            "--vv",
+            "--debug",
+            "--experimental-memory-mlock");
+
+    assertThat(warnings(run))
+        .hasSize(4)
+        .anyMatch(text -> text.contains("value=memory-mlock"))
+        .anyMatch(text -> text.contains("compaction-batch-limit"))
+        .anyMatch(text -> text.contains("value=vv"))
+        .anyMatch(text -> text.contains("value=debug"));
+  }
+
+  @Test
+  void gatesOfAStage_parsed_changeThoseThatAreNotNamed() {
+    FeatureGates gates =
+        config("--feature-gates=AllAlpha=true,InitialCorruptCheck=false,AllBeta=false").gates();
+
+    assertThat(gates.isOn("CompactHashCheck")).isTrue();
+    assertThat(gates.isOn("InitialCorruptCheck")).isFalse();
+    assertThat(gates.isOn("FastLeaseKeepAlive")).isFalse();
+  }
+
+  @Test
+  void traces_parsed_goToTheCollector() {
+    String enabled = "--experimental-enable-distributed-tracing";
+
+    assertThat(config("--distributed-tracing-address=c:1").observation().traces()).isEmpty();
+    assertThat(config(enabled).observation().traces())
+        .contains(new MemberConfig.TraceCollector("localhost:4317", "etcd", "", 0));
+    assertThat(refusal(Map.of(), enabled, "--distributed-tracing-sampling-rate=1000001"))
+        .isEqualTo(
+            "distributed tracing configurition is not valid: (tracing sampling rate must be less"
+                + " than 1000000)");
+    assertThat(refusal(Map.of(), enabled, "--distributed-tracing-address=http://c:1"))
+        .isEqualTo("--distributed-tracing-address: not host:port: http://c:1");
+  }
+
+  @Test
+  void wildcardListener_noAdvertisedUrl_advertisesTheDefaultHost() {
+    MemberConfig config = config("--name=n1", "--listen-peer-urls=http://0.0.0.0:2380");
+
+    assertThat(config.identity().advertised().peerUrls()).hasToString("[http://10.9.8.7:2380]");
+    assertThat(config.identity().cluster()).hasToString("n1=http://10.9.8.7:2380");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"0, 2147483648", "1048576, 1048576", "9000000000, 9000000000"})
+  void quota_parsed_isTheEffectiveOne(String flag, long expected) {
+    assertThat(config("--quota-backend-bytes=" + flag).storage().quotaBytes()).hasValue(expected);
+  }
+
+  @Test
+  void negativeQuota_parsed_isNone() {
+    assertThat(config("--quota-backend-bytes=-1").storage().quotaBytes()).isEmpty();
+  }
+
+  @Test
+  void tooShortProgressInterval_parsed_isRaised() {
+    assertThat(config("--watch-progress-notify-interval=1ms").requests().watchProgressInterval())
+        .isEqualTo(Duration.ofMillis(100));
+  }
+
+  @Test
+  void unixAndSeveralUrls_parsed_areAccepted() {
+    MemberConfig config =
+        config(
+            "--listen-client-urls=http://[::1]:2379,unix://a/b.sock",
+            "--advertise-client-urls=http://x:1");
+
+    assertThat(config.listeners().clientUrls()).hasSize(2);
+  }
+
+  static List<String> allFlagNames() {
+    List<String> names = new ArrayList<>();
+    FlagTable.SERVER.all().forEach(flag -> names.add(flag.name()));
+    names.remove("experimental-txn-mode-write-with-shared-buffer"); // its gate is on by default
+    return names;
+  }
+
+  @ParameterizedTest
+  @MethodSource("allFlagNames")
+  void everyFlag_givenItsDocumentedDefault_matchesTheBuildersDefault(String name) {
+    String initial = FlagTable.SERVER.find(name).orElseThrow().initial();
+    String required = "--advertise-client-urls=http://localhost:2379";
+
+    CommandLine parsed = parse(Map.of(), required, "--" + name + "=" + initial);
+
+    assertThat(config(parsed)).isEqualTo(BuilderInternals.resolve(KvorumServer.builder()));
+  }
+}

@@ -1,0 +1,79 @@
+package io.kvorum.server;
+
+import io.kvorum.replica.membership.ListenUrl;
+import io.kvorum.server.config.MemberConfig;
+import java.net.URI;
+import java.time.Duration;
+import java.util.List;
+
+/// A running Kvorum member, embedded in the current JVM.
+///
+/// ```java
+/// try (KvorumServer server = KvorumServer.builder().dataDir(directory).ephemeralPorts().start();
+///     Client client = Client.of(server.endpoint().toString())) {
+///   client.kv().put("greeting", "hello").join();
+/// }
+/// ```
+///
+/// The server runs on threads of its own, which keep the JVM alive until it is [closed][#close]. It
+/// never exits the process, installs no shutdown hook, and changes no system property. It logs
+/// through SLF4J. Several servers can run in one JVM, as members of the same cluster or of
+/// different ones.
+///
+/// Instances are thread-safe.
+public final class KvorumServer implements AutoCloseable {
+  private final MemberConfig config;
+  private final Member member;
+
+  KvorumServer(MemberConfig config, Member member) {
+    this.config = config;
+    this.member = member;
+  }
+
+  /// Returns a builder with the same defaults as `kvorum server`: a single-member cluster that
+  /// serves clients on `http://localhost:2379` and stores its data in `default.etcd`.
+  public static KvorumServerBuilder builder() {
+    return new KvorumServerBuilder();
+  }
+
+  /// Returns the URLs on which the server accepts clients, in the order in which they were
+  /// [configured][KvorumServerBuilder#listenClientUrls]. Port 0 is replaced by the bound port.
+  public List<URI> endpoints() {
+    return uris(config.listeners().clientUrls());
+  }
+
+  /// Returns the first of the [#endpoints()].
+  public URI endpoint() {
+    return endpoints().getFirst();
+  }
+
+  /// Returns the URLs on which the server accepts other members, in the order in which they were
+  /// [configured][KvorumServerBuilder#listenPeerUrls]. Port 0 is replaced by the bound port.
+  public List<URI> peerEndpoints() {
+    return uris(config.listeners().peerUrls());
+  }
+
+  /// Returns how long the server works on a request before it times out: 5 seconds plus two
+  /// election timeouts. This is also how long [#close] waits for requests in flight.
+  public Duration requestTimeout() {
+    return config.consensus().requestTimeout();
+  }
+
+  /// Shuts the server down gracefully. It transfers leadership if it is the leader, stops accepting
+  /// connections, and drains requests in flight. The member stays part of its cluster, and a new
+  /// server can resume from the same data directory.
+  ///
+  /// Blocks until all threads have stopped and all files are closed. Later calls return
+  /// immediately. Must not be called from the [failure][KvorumServerBuilder#onFailure] or
+  /// [removal][KvorumServerBuilder#onRemoval] listener, because it waits for their thread.
+  ///
+  /// @throws IllegalStateException if a resource could not be released; all others have been
+  @Override
+  public void close() {
+    member.close();
+  }
+
+  private static List<URI> uris(List<ListenUrl> urls) {
+    return urls.stream().map(url -> URI.create(url.text())).toList();
+  }
+}

@@ -1,0 +1,741 @@
+package io.kvorum.server;
+
+import static io.kvorum.server.ConfigException.check;
+import static io.kvorum.server.ConfigException.checkNotNegative;
+import static io.kvorum.server.ConfigException.checkPositive;
+import static java.util.Objects.requireNonNull;
+
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
+import io.kvorum.replica.limits.MemoryShares;
+import io.kvorum.replica.limits.RequestSizes;
+import io.kvorum.replica.membership.ListenUrl;
+import io.kvorum.server.config.FeatureGates;
+import io.kvorum.server.config.MemberConfig;
+import io.kvorum.server.config.MemberConfig.AutoCompaction;
+import io.kvorum.server.config.MemberConfig.Discovery;
+import io.kvorum.server.config.MemberConfig.TlsConfig;
+import io.kvorum.server.config.MemberConfig.TokenKind;
+import java.io.UncheckedIOException;
+import java.net.URI;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// Configures and starts a [KvorumServer].
+///
+/// Setters are named after the flags of `kvorum server`, and therefore after etcd's. The flags take
+/// their defaults from here. A setter throws [ConfigException] if its argument is invalid, and
+/// [#start] does if settings contradict each other. No argument may be null.
+///
+/// URLs have the form `http://host:port`, `https://host:port`, `unix://path`, or `unixs://path`.
+///
+/// **Memory.** Caches, queues, and response buffers are bounded. The default bounds follow from the
+/// maximum heap, the JVM's direct memory limit, and the memory of the machine or container, so no
+/// JVM flags are required. They assume one server per JVM; with several servers under heavy load,
+/// divide the [storage][#storageMemoryBytes], [read][#readMemoryBytes], and
+/// [network][#networkMemoryBytes] budgets among them.
+///
+/// A builder is not thread-safe. It can be reused, for example to restart a server, and later
+/// changes do not affect servers that it has started.
+public final class KvorumServerBuilder {
+  private static final Logger log = LoggerFactory.getLogger(KvorumServer.class);
+
+  private static final Duration MAX_ELECTION_TIMEOUT = Duration.ofSeconds(50);
+  private static final Pattern BINDABLE_HOST =
+      Pattern.compile("localhost|[0-9]{1,3}(\\.[0-9]{1,3}){3}|[0-9a-fA-F:.]*:[0-9a-fA-F:.]*(%.+)?");
+
+  // The settings and their defaults. ConfigResolver reads them.
+  final MemoryShares memory = MemoryShares.ofMachine();
+  String name = "default";
+  Optional<Path> dataDir = Optional.empty();
+  Optional<Path> walDir = Optional.empty();
+
+  List<ListenUrl> listenClientUrls = parse(URI.create("http://localhost:2379"));
+  List<ListenUrl> listenPeerUrls = parse(URI.create("http://localhost:2380"));
+  List<ListenUrl> listenClientHttpUrls = List.of();
+  List<ListenUrl> listenMetricsUrls = List.of();
+  Optional<List<ListenUrl>> advertiseClientUrls = Optional.empty();
+  Optional<List<ListenUrl>> advertisePeerUrls = Optional.empty();
+  boolean socketReusePort;
+  boolean grpcGateway = true;
+  List<String> corsOrigins = List.of("*");
+  List<String> hostWhitelist = List.of("*");
+  Duration grpcKeepAliveMinTime = Duration.ofSeconds(5);
+  Duration grpcKeepAliveInterval = Duration.ofHours(2);
+  Duration grpcKeepAliveTimeout = Duration.ofSeconds(20);
+
+  Map<String, List<ListenUrl>> initialCluster = Map.of();
+  Function<TlsConfig, Discovery> discovery = clientTls -> new Discovery.None();
+  String initialClusterToken = "etcd-cluster";
+  boolean existingCluster;
+  boolean forceNewCluster;
+  Duration heartbeatInterval = Duration.ofMillis(100);
+  Duration electionTimeout = Duration.ofSeconds(1);
+  boolean preVote = true;
+  boolean strictReconfigCheck = true;
+  int maxLearners = 1;
+
+  TlsOptions clientTls = TlsOptions.defaults();
+  TlsOptions peerTls = TlsOptions.defaults();
+  List<String> tlsVersions = List.of("TLSv1.2", "TLSv1.3");
+  List<String> cipherSuites = List.of();
+  TokenKind tokens = new TokenKind.Simple(Duration.ofMinutes(5));
+  int bcryptCost = 10;
+
+  long quotaBackendBytes = 2L << 30;
+  long snapshotCount = 10_000;
+  long snapshotCatchUpEntries = 5_000;
+  boolean unsafeNoFsync;
+  AutoCompaction autoCompaction = new AutoCompaction.Off();
+  Optional<BackupOptions> backups = Optional.empty();
+  Duration corruptCheckTime = Duration.ZERO;
+  Duration compactHashCheckTime = Duration.ofMinutes(1);
+
+  int maxRequestBytes = 1536 << 10;
+  int maxTxnOps = 128;
+  long maxConcurrentStreams = 0xffff_ffffL;
+  OptionalInt maxConnections = OptionalInt.empty();
+  long storageMemoryBytes = memory.storageBytes();
+  long readMemoryBytes = memory.readBytes();
+  long networkMemoryBytes = memory.networkBytes();
+
+  Duration watchProgressNotifyInterval = Duration.ofMinutes(10);
+  boolean extensiveMetrics;
+  Duration warningUnaryRequestDuration = Duration.ofMillis(300);
+  Duration warningApplyDuration = Duration.ofMillis(100);
+  Optional<TracingOptions> tracing = Optional.empty();
+  FeatureGates featureGates = FeatureGates.initial();
+  String etcdVersion = "3.7.0";
+
+  private Consumer<Throwable> failureListener =
+      cause -> log.error("the server has failed and must be closed", cause);
+  private Runnable removalListener = () -> {};
+
+  KvorumServerBuilder() {}
+
+  /// Starts the server, and blocks until it serves clients. That requires a leader, so a member of
+  /// a larger cluster waits until a quorum is running: start such members concurrently. Interrupt
+  /// the calling thread to give up.
+  ///
+  /// If this method throws, no threads are left running and no files are left open.
+  ///
+  /// @throws ConfigException if settings contradict each other
+  /// @throws StartFailure if a port or the data directory is unusable, the cluster rejects the
+  ///   member, or the calling thread is interrupted
+  public KvorumServer start() throws StartFailure {
+    try (PortReservations ports = new PortReservations()) {
+      MemberConfig config = new ConfigResolver(this).resolve(ports::assignPort);
+      return new KvorumServer(config, Member.start(config, failureListener, removalListener));
+    } catch (UncheckedIOException e) {
+      throw new StartFailure(e);
+    }
+  }
+
+  /// Sets the member's name, which must be unique in its cluster. Default: `default`.
+  @CanIgnoreReturnValue
+  public KvorumServerBuilder name(String name) {
+    this.name = requireNonNull(name);
+    return this;
+  }
+
+  /// Sets the data directory, which is created if necessary. If it already holds a member, the
+  /// server resumes as that member and ignores the bootstrap settings, such as [#initialCluster].
+  /// Default: `<name>.etcd` in the working directory.
+  @CanIgnoreReturnValue
+  public KvorumServerBuilder dataDir(Path directory) {
+    dataDir = Optional.of(directory);
+    return this;
+  }
+
+  /// Sets a separate directory for the Raft log. Default: `member/wal` in the data directory.
+  @CanIgnoreReturnValue
+  public KvorumServerBuilder walDir(Path directory) {
+    walDir = Optional.of(directory);
+    return this;
+  }
+
+  /// Listens for clients and peers on free loopback ports, which suits tests. Use
+  /// [KvorumServer#endpoint()] to connect. See [#listenPeerUrls] for the limits of port 0.
+  @CanIgnoreReturnValue
+  public KvorumServerBuilder ephemeralPorts() {
+    URI anyPort = URI.create("http://127.0.0.1:0");
+    return listenClientUrls(anyPort).listenPeerUrls(anyPort);
+  }
+
+  /// Sets where the server accepts clients, with gRPC and HTTP on the same port. Hosts must be IP
+  /// addresses or `localhost`. Port 0 selects a free port. Default: `http://localhost:2379`.
+  @CanIgnoreReturnValue
+  public KvorumServerBuilder listenClientUrls(URI... urls) {
+    listenClientUrls = nonEmpty("listen-client-urls", bindable("listen-client-urls", urls));
+    return this;
+  }
+
+  /// Sets where the server accepts other members. Hosts must be IP addresses or `localhost`.
+  /// Default: `http://localhost:2380`.
+  ///
+  /// Port 0 selects a free port on every start, but the cluster remembers only the first one. Use
+  /// it for single-member clusters, or for members that are never restarted.
+  @CanIgnoreReturnValue
+  public KvorumServerBuilder listenPeerUrls(URI... urls) {
+    listenPeerUrls = nonEmpty("listen-peer-urls", bindable("listen-peer-urls", urls));
+    return this;
+  }
+
+  /// Moves the HTTP endpoints to separate URLs, so that the client URLs serve only gRPC. Default:
+  /// none.
+  @CanIgnoreReturnValue
+  public KvorumServerBuilder listenClientHttpUrls(URI... urls) {
+    listenClientHttpUrls = bindable("listen-client-http-urls", urls);
+    return this;
+  }
+
+  /// Sets additional URLs that serve only metrics and health checks. Default: none.
+  @CanIgnoreReturnValue
+  public KvorumServerBuilder listenMetricsUrls(URI... urls) {
+    listenMetricsUrls = bindable("listen-metrics-urls", urls);
+    return this;
+  }
+
+  /// Sets the client URLs that appear in the member list. Default: the bound client URLs, so set
+  /// this if the server listens on a wildcard address.
+  @CanIgnoreReturnValue
+  public KvorumServerBuilder advertiseClientUrls(URI... urls) {
+    advertiseClientUrls = Optional.of(nonEmpty("advertise-client-urls", parse(urls)));
+    return this;
+  }
+
+  /// Sets the URLs at which other members reach this one. They must match its entry in the
+  /// [#initialCluster]. Default: the bound peer URLs, so set this if the server listens on a
+  /// wildcard address.
+  @CanIgnoreReturnValue
+  public KvorumServerBuilder initialAdvertisePeerUrls(URI... urls) {
+    advertisePeerUrls = Optional.of(nonEmpty("initial-advertise-peer-urls", parse(urls)));
+    return this;
+  }
+
+  /// Sets whether client listeners use `SO_REUSEPORT`, on Linux. Default: `false`.
+  @CanIgnoreReturnValue
+  public KvorumServerBuilder socketReusePort(boolean enabled) {
+    socketReusePort = enabled;
+    return this;
+  }
+
+  /// Sets whether the API is also served as JSON over HTTP. Default: `true`.
+  @CanIgnoreReturnValue
+  public KvorumServerBuilder grpcGateway(boolean enabled) {
+    grpcGateway = enabled;
+    return this;
+  }
+
+  /// Sets the origins that may make cross-origin HTTP requests. Default: `*`, any origin.
+  @CanIgnoreReturnValue
+  public KvorumServerBuilder cors(List<String> origins) {
+    corsOrigins = List.copyOf(origins);
+    return this;
+  }
+
+  /// Sets the `Host` headers that plaintext HTTP requests may have, as a defense against DNS
+  /// rebinding. Default: `*`, any host.
+  @CanIgnoreReturnValue
+  public KvorumServerBuilder hostWhitelist(List<String> hosts) {
+    hostWhitelist = List.copyOf(hosts);
+    return this;
+  }
+
+  /// Sets the shortest permitted interval between a client's keepalive pings. Plaintext clients
+  /// that ping more often are disconnected. Default: 5 seconds.
+  @CanIgnoreReturnValue
+  public KvorumServerBuilder grpcKeepAliveMinTime(Duration interval) {
+    grpcKeepAliveMinTime = checkNotNegative("grpc-keepalive-min-time", interval);
+    return this;
+  }
+
+  /// Sets how long a connection may be idle before the server pings the client. Zero disables
+  /// pings. Default: 2 hours.
+  @CanIgnoreReturnValue
+  public KvorumServerBuilder grpcKeepAliveInterval(Duration interval) {
+    grpcKeepAliveInterval = checkNotNegative("grpc-keepalive-interval", interval);
+    return this;
+  }
+
+  /// Sets how long the server waits for a ping to be acknowledged before it closes the connection.
+  /// Zero disables pings. Default: 20 seconds.
+  @CanIgnoreReturnValue
+  public KvorumServerBuilder grpcKeepAliveTimeout(Duration timeout) {
+    grpcKeepAliveTimeout = checkNotNegative("grpc-keepalive-timeout", timeout);
+    return this;
+  }
+
+  /// Lists the cluster's members statically, as peer URLs by member name, including this member.
+  /// Default: this member alone.
+  ///
+  /// This method, [#join], [#discoverySrv], and [#discoveryService] are alternatives. The last call
+  /// wins.
+  @CanIgnoreReturnValue
+  public KvorumServerBuilder initialCluster(Map<String, List<URI>> peerUrlsByName) {
+    Map<String, List<ListenUrl>> members = new TreeMap<>();
+    peerUrlsByName.forEach(
+        (member, urls) ->
+            members.put(member, nonEmpty("initial-cluster", parse(urls.toArray(URI[]::new)))));
+    initialCluster = members;
+    discovery = clientTls -> new Discovery.None();
+    return this;
+  }
+
+  /// Sets whether the [#initialCluster] is already running and has had this member added
+  /// (`--initial-cluster-state=existing`). Default: `false`, which bootstraps a new cluster.
+  @CanIgnoreReturnValue
+  public KvorumServerBuilder existingCluster(boolean existing) {
+    existingCluster = existing;
+    return this;
+  }
+
+  /// Sets the token from which a new cluster derives its cluster and member IDs. Give each cluster
+  /// its own. Default: `etcd-cluster`.
+  @CanIgnoreReturnValue
+  public KvorumServerBuilder initialClusterToken(String token) {
+    initialClusterToken = requireNonNull(token);
+    return this;
+  }
+
+  /// Joins a running cluster: the server adds itself as a learner, and is promoted once it has
+  /// caught up. TLS settings that `cluster` lacks are taken from [#clientTls]. If the cluster has
+  /// auth enabled, the user needs the `root` role.
+  @CanIgnoreReturnValue
+  public KvorumServerBuilder join(ConnectionOptions cluster) {
+    cluster.checkEndpoints("join");
+    discovery = clientTls -> new Discovery.Join(cluster.resolveForJoin(clientTls));
+    return this;
+  }
+
+  /// Discovers the initial members from the DNS SRV records of `domain`.
+  ///
+  /// @param serviceSuffix distinguishes clusters that share the domain (`--discovery-srv-name`);
+  ///   may be empty
+  @CanIgnoreReturnValue
+  public KvorumServerBuilder discoverySrv(String domain, String serviceSuffix) {
+    check(!domain.isEmpty(), "--discovery-srv must not be empty");
+    checkDomainName("discovery-srv", domain);
+    checkDomainName("discovery-srv-name", serviceSuffix);
+    discovery = clientTls -> new Discovery.Dns(domain, serviceSuffix);
+    return this;
+  }
+
+  /// Discovers the initial members through another cluster, in which all of them register under the
+  /// same token (`--discovery-token`, `--discovery-endpoints`).
+  @CanIgnoreReturnValue
+  public KvorumServerBuilder discoveryService(String token, ConnectionOptions service) {
+    check(!token.isEmpty(), "--discovery-token must not be empty");
+    service.checkEndpoints("discovery-endpoints");
+    discovery = clientTls -> new Discovery.Registry(token, service.resolveForDiscovery());
+    return this;
+  }
+
+  /// Sets whether the server removes all other members from its cluster when it starts. This is for
+  /// disaster recovery after a permanent loss of quorum, and can lose committed writes. Default:
+  /// `false`.
+  @CanIgnoreReturnValue
+  public KvorumServerBuilder forceNewCluster(boolean enabled) {
+    forceNewCluster = enabled;
+    return this;
+  }
+
+  /// Sets the interval between the leader's heartbeats, from 1 millisecond to a fifth of the
+  /// election timeout. Default: 100 milliseconds.
+  @CanIgnoreReturnValue
+  public KvorumServerBuilder heartbeatInterval(Duration interval) {
+    check(
+        interval.toMillis() > 0,
+        "--heartbeat-interval must be >0 (set to %dms)",
+        interval.toMillis());
+    heartbeatInterval = interval;
+    return this;
+  }
+
+  /// Sets how long a follower waits for a heartbeat before it starts an election, from five
+  /// heartbeat intervals to 50 seconds. Default: 1 second.
+  @CanIgnoreReturnValue
+  public KvorumServerBuilder electionTimeout(Duration timeout) {
+    long millis = timeout.toMillis();
+    check(millis > 0, "--election-timeout must be >0 (set to %dms)", millis);
+    check(
+        timeout.compareTo(MAX_ELECTION_TIMEOUT) <= 0,
+        "--election-timeout[%dms] is too long, and should be set less than %dms",
+        millis,
+        MAX_ELECTION_TIMEOUT.toMillis());
+    electionTimeout = timeout;
+    return this;
+  }
+
+  /// Sets whether elections begin with Raft's pre-vote phase, which keeps a rejoining member from
+  /// disrupting the leader. Default: `true`.
+  @CanIgnoreReturnValue
+  public KvorumServerBuilder preVote(boolean enabled) {
+    preVote = enabled;
+    return this;
+  }
+
+  /// Sets whether membership changes that would endanger the quorum are rejected. Default: `true`.
+  @CanIgnoreReturnValue
+  public KvorumServerBuilder strictReconfigCheck(boolean enabled) {
+    strictReconfigCheck = enabled;
+    return this;
+  }
+
+  /// Sets how many learners the cluster may have. Default: 1.
+  @CanIgnoreReturnValue
+  public KvorumServerBuilder maxLearners(int count) {
+    check(count >= 0, "--max-learners must not be negative (set to %d)", count);
+    maxLearners = count;
+    return this;
+  }
+
+  /// Sets the TLS options of the client and metrics URLs. Default: [TlsOptions#defaults()].
+  @CanIgnoreReturnValue
+  public KvorumServerBuilder clientTls(TlsOptions options) {
+    clientTls = requireNonNull(options);
+    return this;
+  }
+
+  /// Sets the TLS options of connections between members, in both directions. Default:
+  /// [TlsOptions#defaults()].
+  @CanIgnoreReturnValue
+  public KvorumServerBuilder peerTls(TlsOptions options) {
+    peerTls = requireNonNull(options);
+    return this;
+  }
+
+  /// Sets the range of TLS versions for clients and peers, inclusive. Default: 1.2 to 1.3.
+  @CanIgnoreReturnValue
+  public KvorumServerBuilder tlsVersions(TlsOptions.Version min, TlsOptions.Version max) {
+    check(min.compareTo(max) <= 0, "min version (TLS1.3) is greater than max version (TLS1.2)");
+    tlsVersions = Stream.of(min, max).distinct().map(version -> version.protocol).toList();
+    return this;
+  }
+
+  /// Restricts the TLS 1.2 cipher suites for clients and peers, by IANA name. Insecure suites that
+  /// etcd accepts are dropped with a warning. Default: empty, which allows all secure suites.
+  @CanIgnoreReturnValue
+  public KvorumServerBuilder cipherSuites(List<String> names) {
+    cipherSuites = CipherSuites.parse(names);
+    return this;
+  }
+
+  /// Issues opaque auth tokens that expire when they have not been used for `ttl`
+  /// (`--auth-token=simple`). This is the default, with a TTL of 5 minutes.
+  @CanIgnoreReturnValue
+  public KvorumServerBuilder simpleTokens(Duration ttl) {
+    tokens = new TokenKind.Simple(checkPositive("auth-token-ttl", ttl));
+    return this;
+  }
+
+  /// Issues JSON Web Tokens instead of [simple tokens][#simpleTokens].
+  @CanIgnoreReturnValue
+  public KvorumServerBuilder jwtTokens(JwtOptions jwt) {
+    tokens = new TokenKind.Signed(jwt.algorithm(), jwt.publicKey(), jwt.privateKey(), jwt.ttl());
+    return this;
+  }
+
+  /// Sets the bcrypt work factor for password hashes, from 4 to 31. Default: 10.
+  @CanIgnoreReturnValue
+  public KvorumServerBuilder bcryptCost(int cost) {
+    check(cost >= 4 && cost <= 31, "--bcrypt-cost must be from 4 to 31 (set to %d)", cost);
+    bcryptCost = cost;
+    return this;
+  }
+
+  /// Sets the store size at which the `NOSPACE` alarm is raised and writes are rejected. A negative
+  /// value disables the quota, and zero is invalid. Default: 2 GiB.
+  @CanIgnoreReturnValue
+  public KvorumServerBuilder quotaBackendBytes(long bytes) {
+    check(bytes != 0, "--quota-backend-bytes must not be 0");
+    quotaBackendBytes = bytes;
+    return this;
+  }
+
+  /// Sets how many entries are applied before the store is flushed and the Raft log can be
+  /// truncated. Default: 10,000.
+  @CanIgnoreReturnValue
+  public KvorumServerBuilder snapshotCount(long entries) {
+    snapshotCount = checkPositive("snapshot-count", entries);
+    return this;
+  }
+
+  /// Sets how many entries the Raft log retains after a flush, so that a slow follower can catch up
+  /// without a snapshot. Default: 5,000.
+  @CanIgnoreReturnValue
+  public KvorumServerBuilder snapshotCatchUpEntries(long entries) {
+    snapshotCatchUpEntries = checkPositive("snapshot-catchup-entries", entries);
+    return this;
+  }
+
+  /// Sets whether `fsync` is skipped. Use it only in tests: a crash of the machine then loses
+  /// acknowledged writes. Default: `false`.
+  @CanIgnoreReturnValue
+  public KvorumServerBuilder unsafeNoFsync(boolean enabled) {
+    unsafeNoFsync = enabled;
+    return this;
+  }
+
+  /// Automatically compacts history that is older than `retention`, which is raised to at least 1
+  /// second. Zero, the default, disables automatic compaction. Replaces [#revisionCompaction].
+  @CanIgnoreReturnValue
+  public KvorumServerBuilder periodicCompaction(Duration retention) {
+    checkNotNegative("auto-compaction-retention", retention);
+    autoCompaction =
+        retention.isZero() ? new AutoCompaction.Off() : new AutoCompaction.Periodic(retention);
+    return this;
+  }
+
+  /// Automatically compacts all but the latest `revisions` revisions. Zero, the default, disables
+  /// automatic compaction. Replaces [#periodicCompaction].
+  @CanIgnoreReturnValue
+  public KvorumServerBuilder revisionCompaction(long revisions) {
+    check(
+        revisions >= 0, "--auto-compaction-retention must not be negative (set to %d)", revisions);
+    autoCompaction =
+        revisions == 0 ? new AutoCompaction.Off() : new AutoCompaction.Revisions(revisions);
+    return this;
+  }
+
+  /// Enables scheduled backups. Default: disabled.
+  @CanIgnoreReturnValue
+  public KvorumServerBuilder backups(BackupOptions options) {
+    backups = Optional.of(options);
+    return this;
+  }
+
+  /// Sets how often the leader compares the data of all members. Zero, the default, means never.
+  @CanIgnoreReturnValue
+  public KvorumServerBuilder corruptCheckTime(Duration interval) {
+    corruptCheckTime = checkNotNegative("corrupt-check-time", interval);
+    return this;
+  }
+
+  /// Sets how often the leader compares the members' compaction hashes, if the feature gate
+  /// `CompactHashCheck` is enabled. Default: 1 minute.
+  @CanIgnoreReturnValue
+  public KvorumServerBuilder compactHashCheckTime(Duration interval) {
+    compactHashCheckTime = checkPositive("compact-hash-check-time", interval);
+    return this;
+  }
+
+  /// Sets the size of the largest request, up to 512 MiB and an eighth of the maximum heap.
+  /// Default: 1.5 MiB.
+  @CanIgnoreReturnValue
+  public KvorumServerBuilder maxRequestBytes(int bytes) {
+    long heapBytes = Runtime.getRuntime().maxMemory();
+    long max = RequestSizes.mostRequestBytes(heapBytes);
+    checkPositive("max-request-bytes", bytes);
+    check(
+        bytes <= RequestSizes.MOST_REQUEST_BYTES,
+        "--max-request-bytes must be at most %d",
+        RequestSizes.MOST_REQUEST_BYTES);
+    check(
+        bytes <= max,
+        "--max-request-bytes must be at most %d with a heap of %d bytes (set to %d); set"
+            + " KVORUM_JAVA_OPTS=-Xmx... for a larger heap",
+        max,
+        heapBytes,
+        bytes);
+    maxRequestBytes = bytes;
+    return this;
+  }
+
+  /// Sets how many compares, or operations per branch, a transaction may have. Default: 128.
+  @CanIgnoreReturnValue
+  public KvorumServerBuilder maxTxnOps(int count) {
+    check(count >= 0, "--max-txn-ops must not be negative (set to %d)", count);
+    maxTxnOps = count;
+    return this;
+  }
+
+  /// Sets how many calls may be open on one connection. Default: practically unlimited.
+  @CanIgnoreReturnValue
+  public KvorumServerBuilder maxConcurrentStreams(long count) {
+    maxConcurrentStreams = checkPositive("max-concurrent-streams", count);
+    return this;
+  }
+
+  /// Sets how many client connections may be open. Default: as many as the heap and the file
+  /// descriptor limit allow.
+  @CanIgnoreReturnValue
+  public KvorumServerBuilder maxConnections(int count) {
+    checkPositive("kvorum-max-connections", count);
+    maxConnections = OptionalInt.of(count);
+    return this;
+  }
+
+  /// Sets the native memory for RocksDB's block cache and memtables, at least 16 MiB. Default: an
+  /// eighth of the machine's memory, up to 256 MiB.
+  @CanIgnoreReturnValue
+  public KvorumServerBuilder storageMemoryBytes(long bytes) {
+    storageMemoryBytes = checkMemory("kvorum-storage-memory-bytes", bytes);
+    return this;
+  }
+
+  /// Sets the direct memory for large responses, at least 16 MiB. A response that does not fit
+  /// waits for memory or is rejected. Default: 128 MiB or a sixteenth of the machine's memory,
+  /// whichever is larger, but at most an eighth of the machine's memory and a third of the JVM's
+  /// direct memory limit.
+  @CanIgnoreReturnValue
+  public KvorumServerBuilder readMemoryBytes(long bytes) {
+    readMemoryBytes = checkMemory("kvorum-read-memory-bytes", bytes);
+    return this;
+  }
+
+  /// Sets the memory for requests, watchers, and small responses, at least 16 MiB. No more than a
+  /// quarter of the maximum heap is used. Default: 128 MiB, but at most a sixteenth of the
+  /// machine's memory and an eighth of the JVM's direct memory limit.
+  @CanIgnoreReturnValue
+  public KvorumServerBuilder networkMemoryBytes(long bytes) {
+    networkMemoryBytes = checkMemory("kvorum-network-memory-bytes", bytes);
+    return this;
+  }
+
+  /// Sets how often idle watchers that asked for progress notifications receive one. The interval
+  /// is raised to at least 100 milliseconds. Default: 10 minutes.
+  @CanIgnoreReturnValue
+  public KvorumServerBuilder watchProgressNotifyInterval(Duration interval) {
+    watchProgressNotifyInterval = requireNonNull(interval);
+    return this;
+  }
+
+  /// Sets whether the metrics include a latency histogram for each gRPC method
+  /// (`--metrics=extensive`). Default: `false`.
+  @CanIgnoreReturnValue
+  public KvorumServerBuilder extensiveMetrics(boolean enabled) {
+    extensiveMetrics = enabled;
+    return this;
+  }
+
+  /// Sets the latency above which a unary call is logged as slow. Default: 300 milliseconds.
+  @CanIgnoreReturnValue
+  public KvorumServerBuilder warningUnaryRequestDuration(Duration threshold) {
+    warningUnaryRequestDuration = checkNotNegative("warning-unary-request-duration", threshold);
+    return this;
+  }
+
+  /// Sets the time above which applying a command is logged as slow. Default: 100 milliseconds.
+  @CanIgnoreReturnValue
+  public KvorumServerBuilder warningApplyDuration(Duration threshold) {
+    warningApplyDuration = checkNotNegative("warning-apply-duration", threshold);
+    return this;
+  }
+
+  /// Enables distributed tracing. Default: disabled.
+  @CanIgnoreReturnValue
+  public KvorumServerBuilder tracing(TracingOptions options) {
+    tracing = Optional.of(options);
+    return this;
+  }
+
+  /// Overrides the defaults of etcd's feature gates, such as `InitialCorruptCheck`. The names
+  /// `AllAlpha` and `AllBeta` set all gates of that stage that are not listed. Replaces earlier
+  /// overrides.
+  @CanIgnoreReturnValue
+  public KvorumServerBuilder featureGates(Map<String, Boolean> gates) {
+    FeatureGates defaults = FeatureGates.initial();
+    for (String gate : gates.keySet()) {
+      check(defaults.states().containsKey(gate), "unrecognized feature gate: %s", gate);
+    }
+    FeatureGates changed = defaults.with(gates);
+    check(
+        changed.isOn("LeaseCheckpoint") || !changed.isOn("LeaseCheckpointPersist"),
+        "setting LeaseCheckpointPersist requires LeaseCheckpoint to be on");
+    featureGates = changed;
+    return this;
+  }
+
+  /// Sets the etcd version that the server reports to clients, in the form `3.x.y`. Default:
+  /// `3.7.0`.
+  @CanIgnoreReturnValue
+  public KvorumServerBuilder etcdVersion(String version) {
+    check(
+        version.matches("3\\.[0-9]{1,3}\\.[0-9]{1,3}"),
+        "--kvorum-etcd-version must look like 3.6.5 (set to %s)",
+        version);
+    etcdVersion = version;
+    return this;
+  }
+
+  /// Sets the listener for fatal failures, such as a disk error or a violated invariant. The server
+  /// has then stopped participating in its cluster and acknowledges nothing, but it holds its
+  /// resources until it is closed. A failure during [#start] also makes that method throw. By
+  /// default, the cause is logged.
+  ///
+  /// The listener is called at most once, on one of the server's threads. It must not block, so
+  /// call [KvorumServer#close] from another thread.
+  @CanIgnoreReturnValue
+  public KvorumServerBuilder onFailure(Consumer<Throwable> listener) {
+    failureListener = requireNonNull(listener);
+    return this;
+  }
+
+  /// Sets the listener for the member's permanent removal from its cluster. The server should then
+  /// be closed, and its data directory cannot be used again.
+  ///
+  /// The listener is called at most once, on one of the server's threads. It must not block, so
+  /// call [KvorumServer#close] from another thread.
+  @CanIgnoreReturnValue
+  public KvorumServerBuilder onRemoval(Runnable listener) {
+    removalListener = requireNonNull(listener);
+    return this;
+  }
+
+  /// Returns the most direct memory, in bytes, that the server uses with the current settings. If
+  /// you raise the read or network budget, make sure that `-XX:MaxDirectMemorySize` allows for it.
+  public long directMemoryBytes() {
+    return new ConfigResolver(this).directMemoryBytes();
+  }
+
+  private static List<ListenUrl> parse(URI... uris) {
+    List<ListenUrl> urls = new ArrayList<>();
+    for (URI uri : uris) {
+      try {
+        urls.addAll(ListenUrl.listOf(uri.toString()));
+      } catch (ListenUrl.BadUrl e) {
+        throw new ConfigException(String.valueOf(e.getMessage()));
+      }
+    }
+    return urls.stream().distinct().toList();
+  }
+
+  private static List<ListenUrl> bindable(String flag, URI... uris) {
+    List<ListenUrl> urls = parse(uris);
+    for (ListenUrl url : urls) {
+      check(
+          url.scheme().isSocketFile() || BINDABLE_HOST.matcher(url.host()).matches(),
+          "expected IP in URL for binding (%s), please set --%s to an IP",
+          url,
+          flag);
+    }
+    return urls;
+  }
+
+  private static List<ListenUrl> nonEmpty(String flag, List<ListenUrl> urls) {
+    check(!urls.isEmpty(), "--%s must not be empty", flag);
+    return urls;
+  }
+
+  private static void checkDomainName(String flag, String name) {
+    check(name.matches("[0-9A-Za-z._-]{0,200}"), "--%s is no domain name: %s", flag, name);
+  }
+
+  private static long checkMemory(String flag, long bytes) {
+    long min = MemoryShares.MIN_BUDGET_BYTES;
+    check(bytes >= min, "--%s must be at least %d (set to %d)", flag, min, bytes);
+    return bytes;
+  }
+}

@@ -1,0 +1,56 @@
+package io.kvorum.server;
+
+import io.kvorum.replica.membership.ListenUrl;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.util.ArrayList;
+import java.util.List;
+
+/// Picks ephemeral ports for listeners that are configured with port 0.
+///
+/// A member needs its URLs long before it listens: its ID is derived from the peer URLs, and it
+/// publishes the client URLs before it serves. So each port is held by a socket that is bound with
+/// `SO_REUSEADDR` but does not listen. Linux then assigns the port to no one else, yet lets the
+/// member's own listener bind it. Other systems do not allow the second bind, so there the port is
+/// released immediately, and another process could take it.
+final class PortReservations implements AutoCloseable {
+  private static final boolean CAN_HOLD = "Linux".equals(System.getProperty("os.name"));
+
+  private final List<Socket> sockets = new ArrayList<>();
+
+  /// Returns `url` with port 0 replaced by a reserved port. Other URLs are returned unchanged.
+  ///
+  /// @throws UncheckedIOException if the address cannot be bound
+  ListenUrl assignPort(ListenUrl url) {
+    if (url.port() != 0 || url.scheme().isSocketFile()) {
+      return url;
+    }
+    Socket socket = new Socket();
+    sockets.add(socket);
+    try {
+      socket.setReuseAddress(true);
+      socket.bind(new InetSocketAddress(url.host(), 0));
+      int port = socket.getLocalPort();
+      if (!CAN_HOLD) {
+        socket.close();
+      }
+      String text = url.text().replaceFirst(":0+$", ":" + port);
+      return new ListenUrl(url.scheme(), url.host(), port, text);
+    } catch (IOException e) {
+      throw new UncheckedIOException("cannot listen on " + url, e);
+    }
+  }
+
+  @Override
+  public void close() {
+    for (Socket socket : sockets) {
+      try {
+        socket.close();
+      } catch (IOException ignored) {
+        // The socket was never connected, so no data can be lost.
+      }
+    }
+  }
+}
