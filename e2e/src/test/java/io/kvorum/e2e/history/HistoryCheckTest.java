@@ -69,7 +69,7 @@ class HistoryCheckTest {
     read(0, 1, 2, pair("a", "1", 2, 2, 1));
     history.add(new Operation("w", 5, 6, new Put("a", "1"), Outcome.Done.write(2)));
 
-    assertFound("began after it had returned");
+    assertFound("was invoked after it returned");
   }
 
   @Test
@@ -102,7 +102,7 @@ class HistoryCheckTest {
     committed.add(2, List.of(Change.put("a", "1")));
     history.add(new Operation("w", 0, 1, new Put("a", "1"), REFUSED));
 
-    assertFound("was refused");
+    assertFound("applied despite rejection");
   }
 
   @Test
@@ -203,7 +203,7 @@ class HistoryCheckTest {
     history.add(new Operation("r", 0, 1, new Range("a", "b", true), shown));
     history.add(new Operation("w", 5, 6, new Put("a", "1"), Outcome.Done.write(2)));
 
-    assertFound("began after it had returned");
+    assertFound("was invoked after it returned");
   }
 
   @Test
