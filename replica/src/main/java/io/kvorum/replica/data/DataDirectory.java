@@ -13,6 +13,7 @@ import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.regex.Pattern;
@@ -279,7 +280,7 @@ public final class DataDirectory implements AutoCloseable {
 
   /// The root of the data directory.
   Path path() {
-    return member.getParent();
+    return Objects.requireNonNull(member.getParent());
   }
 
   /// What the log and the database must be created from; empty once they exist.
