@@ -2,7 +2,7 @@
 /// resident memory that the kernel reports. Times are compared only with other times of the same
 /// run.
 ///
-/// Start reading at [MemoryBoundsTest]. The tests print their figures, and `docs/evidence/soak.md`
+/// Start reading at [MemoryBoundsIT]. The tests print their figures, and `docs/evidence/soak.md`
 /// lists some of them.
 @NullMarked
 package io.kvorum.e2e.bounds;

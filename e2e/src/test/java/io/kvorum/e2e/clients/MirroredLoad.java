@@ -165,7 +165,7 @@ final class MirroredLoad implements AutoCloseable {
     result.get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
     Set<Long> wanted = keptLeases();
     long deadlineNanos = System.nanoTime() + PATIENCE.toNanos();
-    while (!MirrorTest.leases(client).equals(wanted)) {
+    while (!MirrorIT.leases(client).equals(wanted)) {
       assertThat(System.nanoTime()).isLessThan(deadlineNanos);
       TimeUnit.MILLISECONDS.sleep(100);
     }

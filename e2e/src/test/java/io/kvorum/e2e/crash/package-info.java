@@ -3,7 +3,7 @@
 ///
 /// Half of the kills are followed by a simulated power failure, which removes everything that the
 /// process had written to its log and to RocksDB's files, but not synced. Start reading at
-/// [CrashTest].
+/// [CrashIT].
 @NullMarked
 package io.kvorum.e2e.crash;
 

@@ -22,7 +22,7 @@ import java.util.stream.Stream;
 ///
 /// Two more differences need no row, because [AnswerForm] removes them for all servers: the order
 /// of equal elements, and the lease in keys_only answers (§2). The scripts contain no progress
-/// requests (§3), HashKV and Status (§5); see [SubjectAloneTest].
+/// requests (§3), HashKV and Status (§5); see [SubjectAloneIT].
 final class ExpectedDifferences {
 
   /// How to compare a command that is in a table.

@@ -8,7 +8,7 @@ import io.kvorum.proto.etcd.LeaseTimeToLiveRequest;
 import java.util.List;
 
 /// Creates random requests for leases (spec/api.md §3.4). Most leases are so long that they cannot
-/// expire during a script; [LeaseExpiryTest] compares expiry.
+/// expire during a script; [LeaseExpiryIT] compares expiry.
 final class LeaseScript {
 
   /// Who chooses the ids of the leases.

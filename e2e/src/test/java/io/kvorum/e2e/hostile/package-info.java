@@ -2,7 +2,7 @@
 /// well-behaved clients are still served.
 ///
 /// Start reading at [Attack], the catalog of hostile clients. An [Attacker] runs one of them
-/// against a member of a [Testbed], and [HostileSoakTest] combines them at random.
+/// against a member of a [Testbed], and [HostileSoakIT] combines them at random.
 @NullMarked
 package io.kvorum.e2e.hostile;
 

@@ -1,7 +1,7 @@
 /// The client port: one listening socket for gRPC, HTTP/1.1 and plain HTTP/2 requests.
 ///
 /// grpc-java offers a shared port only through internal classes. They are used in this package
-/// alone, and `ClientPortContractTest` fails if an upgrade of grpc-java or Netty changes what it
+/// alone, and `ClientPortContractIT` fails if an upgrade of grpc-java or Netty changes what it
 /// relies on. Start reading at `ClientPort`. A new connection first passes `ConnectionGate`, which
 /// opens its account and installs `ChargingAllocator` and `ReadScheduler`, and then `Http1OrHttp2`,
 /// which detects the protocol. Then `Http1Connection` serves it, or grpc-java's own handler with

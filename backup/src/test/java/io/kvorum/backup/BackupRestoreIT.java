@@ -1,0 +1,311 @@
+package io.kvorum.backup;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnknownFieldSet;
+import io.kvorum.mvcc.KeyRange;
+import io.kvorum.mvcc.LeaseRecord;
+import io.kvorum.mvcc.MvccStore;
+import io.kvorum.mvcc.RangeQuery;
+import io.kvorum.mvcc.ReadTxn;
+import io.kvorum.mvcc.StoreOptions;
+import io.kvorum.proto.auth.User;
+import io.kvorum.proto.etcd.AlarmMember;
+import io.kvorum.proto.etcd.AlarmType;
+import io.kvorum.proto.mvcc.KeyValue;
+import io.kvorum.raft.log.LogOptions;
+import io.kvorum.raft.membership.MemberId;
+import io.kvorum.replica.auth.AuthState;
+import io.kvorum.replica.data.DataDirectory;
+import io.kvorum.replica.data.DataFailure;
+import io.kvorum.replica.data.Foundation;
+import io.kvorum.replica.data.StoreIdentity;
+import io.kvorum.replica.membership.ListenUrl;
+import io.kvorum.replica.state.ClusterState;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SplittableRandom;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/// Restores members from backups (decision 33).
+class BackupRestoreIT {
+  private static final Map<String, List<ListenUrl>> CLUSTER =
+      Map.of("n1", peerUrls("10.0.0.1"), "n2", peerUrls("10.0.0.2"), "n3", peerUrls("10.0.0.3"));
+
+  @TempDir private Path directory;
+  private Path file;
+  private Path data;
+  private Path log;
+
+  @BeforeEach
+  void name() {
+    file = directory.resolve("backup");
+    data = directory.resolve("data");
+    log = directory.resolve("log");
+  }
+
+  private long restore(String name, Path place, DigestRule digest, long raise) throws Exception {
+    return new BackupRestore(
+            file,
+            digest,
+            raise,
+            new BackupRestore.Target(
+                Foundation.ofFounder(name, CLUSTER, "token"), place, Optional.empty()))
+        .run(LogOptions.defaults(System::nanoTime), _ -> {});
+  }
+
+  private long restore() throws Exception {
+    return restore("n1", data, DigestRule.DEMANDED, 0);
+  }
+
+  private long restoreWithLog() throws Exception {
+    return new BackupRestore(
+            file,
+            DigestRule.DEMANDED,
+            0,
+            new BackupRestore.Target(
+                Foundation.ofFounder("n1", CLUSTER, "token"), data, Optional.of(log)))
+        .run(LogOptions.defaults(System::nanoTime), _ -> {});
+  }
+
+  private static MvccStore open(Path place) {
+    return MvccStore.open(place.resolve("member/db"), StoreOptions.defaults());
+  }
+
+  private static List<KeyValue> pairs(ReadTxn txn, long revision) {
+    return txn.range(RangeQuery.all(KeyRange.all()), revision).kvs().stream()
+        .map(
+            pair ->
+                KeyValue.newBuilder()
+                    .setKey(pair.key())
+                    .setValue(pair.value())
+                    .setCreateRevision(pair.createRevision())
+                    .setModRevision(pair.modRevision())
+                    .setVersion(pair.version())
+                    .setLease(pair.lease())
+                    .build())
+        .toList();
+  }
+
+  @Test
+  void randomHistory_restored_isReadableAtEveryKeptRevision() throws Exception {
+    for (int seed = 0; seed < 5; seed++) {
+      RandomHistory history = new RandomHistory(seed, seed == 0 ? 5 : 800);
+      var _ = history.backup().writeTo(file);
+      Path place = directory.resolve("seed-" + seed);
+
+      assertThat(restore("n1", place, DigestRule.DEMANDED, 0)).isEqualTo(history.head());
+
+      try (MvccStore store = open(place);
+          ReadTxn txn = store.read()) {
+        assertThat(store.compactedRevision()).isEqualTo(history.compacted());
+        for (long at = Math.max(1, history.compacted()); at <= history.head(); at++) {
+          assertThat(pairs(txn, at)).as("seed %d at %d", seed, at).isEqualTo(history.at(at));
+        }
+      }
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"member/./wal", "member/log"})
+  void logDirectoryInsideMember_restored_hasTheLog(String path) throws Exception {
+    var _ = new RandomHistory(1, 5).backup().writeTo(file);
+    log = data.resolve(path);
+
+    var _ = restoreWithLog();
+
+    assertThat(DataDirectory.hasEntries(log)).isTrue();
+    assertThat(data.toFile().list()).containsExactly("member");
+  }
+
+  @Test
+  void threeMembers_restoredFromOneFile_haveTheSameStateAndCluster() throws Exception {
+    var _ = new RandomHistory(1, 500).backup().writeTo(file);
+    List<Integer> hashes = new ArrayList<>();
+    List<Long> clusters = new ArrayList<>();
+    List<MemberId> members = new ArrayList<>();
+
+    for (String name : List.of("n1", "n2", "n3")) {
+      Path place = directory.resolve(name);
+      var _ = restore(name, place, DigestRule.DEMANDED, 0);
+      StoreIdentity identity = StoreIdentity.read(place.resolve("member/identity")).orElseThrow();
+      clusters.add(identity.clusterId());
+      members.add(identity.memberId());
+      try (MvccStore store = open(place);
+          ReadTxn txn = store.read()) {
+        hashes.add(txn.hash());
+        assertThat(store.appliedIndex()).isEqualTo(2);
+        assertThat(ClusterState.stored(store::meta).membership().getMembersList())
+            .extracting(member -> new MemberId(member.getId()))
+            .contains(identity.memberId())
+            .hasSize(3);
+      }
+    }
+
+    assertThat(hashes).containsOnly(hashes.getFirst());
+    assertThat(clusters).containsOnly(clusters.getFirst());
+    assertThat(members).doesNotHaveDuplicates();
+  }
+
+  @Test
+  void raisedRevision_restored_isCompactedThere() throws Exception {
+    RandomHistory history = new RandomHistory(2, 300);
+    var _ = history.backup().writeTo(file);
+
+    assertThat(restore("n1", data, DigestRule.DEMANDED, 1000)).isEqualTo(1300);
+
+    try (MvccStore store = open(data);
+        ReadTxn txn = store.read()) {
+      assertThat(store.compactedRevision()).isEqualTo(1300);
+      assertThat(pairs(txn, 1300)).isEqualTo(history.at(300));
+    }
+  }
+
+  @Test
+  void leasesUsersAndAlarms_restored_onlyTheAlarmsAreDropped() throws Exception {
+    UnknownFieldSet.Builder lease = UnknownFieldSet.newBuilder();
+    lease.mergeVarintField(1, 7).mergeVarintField(2, 60);
+    User root = User.newBuilder().setName(ByteString.copyFromUtf8("root")).addRoles("root").build();
+    AlarmMember alarm = AlarmMember.newBuilder().setMemberID(5).setAlarm(AlarmType.NOSPACE).build();
+    var _ =
+        new TestBackup(4096)
+            .put("lease", "\0\0\0\0\0\0\0\7", lease.build().toByteArray())
+            .put("authUsers", "root", root.toByteArray())
+            .put("auth", "authEnabled", new byte[] {1})
+            .put("auth", "authRevision", new byte[] {0, 0, 0, 0, 0, 0, 0, 9})
+            .put("alarm", alarm.toByteArray(), new byte[0])
+            .writeTo(file);
+
+    assertThat(restore()).isEqualTo(1);
+
+    try (MvccStore store = open(data)) {
+      assertThat(store.leases()).containsExactly(new LeaseRecord(7, 60, 0, 2));
+      AuthState auth = store.auth(AuthState::of);
+      assertThat(auth.isEnabled()).isTrue();
+      assertThat(auth.revision()).isEqualTo(9);
+      assertThat(auth.users()).containsExactly(root);
+      assertThat(ClusterState.stored(store::meta).alarms().all()).isEmpty();
+    }
+  }
+
+  @Test
+  void mountPoints_restoredOrBootstrapped_keepLostAndFound() throws Exception {
+    Path inData = Files.createDirectories(data.resolve("lost+found"));
+    Path inLog = Files.createDirectories(log.resolve("lost+found"));
+    Files.writeString(file, "not a backup");
+    assertThatThrownBy(this::restoreWithLog).isInstanceOf(DamagedBackup.class);
+    DataDirectory.open(
+            directory.resolve("new"),
+            Optional.of(log),
+            () -> Foundation.ofFounder("n1", CLUSTER, "token"))
+        .close();
+    var _ = new RandomHistory(3, 100).backup().writeTo(file);
+
+    assertThat(restoreWithLog()).isEqualTo(100);
+
+    assertThat(inData).isDirectory();
+    assertThat(inLog).isDirectory();
+  }
+
+  @Test
+  void directoriesInUse_restored_areRefusedAndKept() throws Exception {
+    var _ = new TestBackup(4096).writeTo(file);
+    Files.createDirectories(data.resolve("member"));
+    assertThatThrownBy(this::restore)
+        .isInstanceOf(DataFailure.class)
+        .hasMessage("data-dir \"" + data + "\" not empty or could not be read");
+
+    Files.delete(data.resolve("member"));
+    Files.createDirectories(log);
+    Files.writeString(log.resolve("notes"), "somebody's text");
+    assertThatThrownBy(this::restoreWithLog)
+        .isInstanceOf(DataFailure.class)
+        .hasMessage("wal-dir \"" + log + "\" exists");
+    assertThat(log.resolve("notes")).hasContent("somebody's text");
+    assertThat(data).isEmptyDirectory();
+  }
+
+  @Test
+  void restoreThatWasKilled_member_doesNotStartAndTheNextRestoreCleansUp() throws Exception {
+    var _ = new RandomHistory(3, 100).backup().writeTo(file);
+    Path left = Files.createDirectories(data.resolve("restoring/new/member/db"));
+    Files.writeString(left.resolve("000007.sst"), "half");
+    Files.writeString(data.resolve("restoring/mark"), "17");
+    Files.createDirectories(log);
+    Files.writeString(log.resolve("restoring"), "17");
+    Files.writeString(log.resolve("0000000000000001.segment"), "half");
+
+    assertThatThrownBy(
+            () ->
+                DataDirectory.open(
+                    data, Optional.of(log), () -> Foundation.ofFounder("n1", CLUSTER, "token")))
+        .isInstanceOf(DataFailure.class)
+        .hasMessageContaining("a restore was interrupted");
+
+    assertThat(restoreWithLog()).isEqualTo(100);
+    assertThat(data).isDirectoryNotContaining("glob:**/restoring");
+    assertThat(log).isDirectoryNotContaining("glob:**/restoring");
+    try (DataDirectory opened =
+        DataDirectory.open(
+            data, Optional.of(log), () -> Foundation.ofFounder("n1", CLUSTER, "token"))) {
+      assertThat(opened.foundation()).isEmpty();
+    }
+  }
+
+  @Test
+  void damagedFile_restored_isRefusedAndLeavesNothing() throws Exception {
+    byte[] whole = new RandomHistory(4, 1000).backup().bytes();
+    SplittableRandom random = new SplittableRandom(Long.getLong("kvorum.seed", 33));
+    for (int i = 0; i < 1000; i++) {
+      Files.write(file, Damages.damage(whole, random));
+
+      assertThatThrownBy(this::restore).as("damage %d", i).isInstanceOf(DamagedBackup.class);
+      assertThat(data).doesNotExist();
+    }
+  }
+
+  /// Some damages can only be found with the digest. What is restored without it must at least be a
+  /// consistent store.
+  @Test
+  void damagedFile_restoredWithoutItsDigest_isRefusedOrConsistent() throws Exception {
+    byte[] whole = new RandomHistory(5, 400).backup().bytes();
+    SplittableRandom random = new SplittableRandom(Long.getLong("kvorum.seed", 34));
+    for (int i = 0; i < Integer.getInteger("kvorum.damages", 30); i++) {
+      Files.write(file, Damages.damage(whole, random));
+      Path place = directory.resolve("damage-" + i);
+      try {
+        var _ = restore("n1", place, DigestRule.IGNORED, 0);
+      } catch (DamagedBackup refused) {
+        assertThat(place).doesNotExist();
+        continue;
+      }
+      assertConsistent(place);
+    }
+  }
+
+  private static void assertConsistent(Path place) throws IOException {
+    try (MvccStore store = open(place);
+        ReadTxn txn = store.read()) {
+      long from = Math.max(1, store.compactedRevision());
+      for (long at = from; at <= Math.min(store.head(), from + 2000); at++) {
+        assertThat(txn.count(KeyRange.all(), at)).isEqualTo(pairs(txn, at).size());
+      }
+      assertThat(txn.hash()).isNotZero();
+    }
+  }
+
+  private static List<ListenUrl> peerUrls(String host) {
+    return List.of(new ListenUrl(ListenUrl.Scheme.HTTP, host, 2380, "http://" + host + ":2380"));
+  }
+}

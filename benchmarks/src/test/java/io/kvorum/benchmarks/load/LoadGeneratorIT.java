@@ -1,0 +1,82 @@
+package io.kvorum.benchmarks.load;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.grpc.Status;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.Test;
+
+/// Tests the load generator with callers that send no requests, so that the right results are
+/// known.
+class LoadGeneratorIT {
+  private static final LoadPlan LONE =
+      LoadPlan.closed(List.of("127.0.0.1:1"), 1, 1).lasting(Duration.ZERO, Duration.ofSeconds(2));
+
+  @Test
+  void fixedRate_onePause_isChargedToEveryOperationThatWaited() throws Exception {
+    AtomicBoolean paused = new AtomicBoolean();
+    Workload pausing =
+        (connection, _, _) ->
+            done -> {
+              long pauseMillis = paused.getAndSet(true) ? 0 : 500;
+              var _ =
+                  connection
+                      .loop()
+                      .schedule(
+                          () -> done.succeeded("nothing", 1), pauseMillis, TimeUnit.MILLISECONDS);
+            };
+
+    LoadResult result = run(LONE.at(100), pausing);
+
+    long waited = result.total().all().getCountBetweenValues(250_000_000L, Long.MAX_VALUE);
+    assertThat(waited).as("of 50 operations that the pause delayed").isBetween(20L, 40L);
+    assertThat(result.total().operations()).isBetween(150L, 201L);
+  }
+
+  @Test
+  void closedLoop_countsOperationsAndUnits() throws Exception {
+    Workload units = (connection, _, _) -> done -> connection.loop().execute(ok(done));
+
+    LoadResult result = run(LONE, units);
+
+    assertThat(result.total().operations()).isPositive();
+    assertThat(result.total().units()).isEqualTo(7 * result.total().operations());
+    assertThat(result.timeline()).hasSize(2);
+    assertThat(result.total().latencies()).containsOnlyKeys("thing");
+  }
+
+  @Test
+  void failures_areCountedByCode_andNotTimed() throws Exception {
+    LoadResult result = run(LONE, (_, _, _) -> done -> done.failed(Status.UNAVAILABLE));
+
+    assertThat(result.total().operations()).isZero();
+    assertThat(result.total().failures()).containsOnlyKeys("UNAVAILABLE");
+    assertThat(result.total().failed()).isBetween(20L, 210L); // there is a pause after each failure
+  }
+
+  @Test
+  void namedServers_areMeasured() throws Exception {
+    LoadPlan plan = LONE.measuring(List.of(ProcessHandle.current().pid()));
+
+    LoadResult result =
+        run(plan, (connection, _, _) -> done -> connection.loop().execute(ok(done)));
+
+    assertThat(result.servers().residentBytes()).isPositive();
+    assertThat(result.servers().cpuSeconds()).isPositive();
+    assertThat(result.serverThreads()).isNotEqualTo(Map.of());
+  }
+
+  private static Runnable ok(Completion done) {
+    return () -> done.succeeded("thing", 7);
+  }
+
+  private static LoadResult run(LoadPlan plan, Workload workload) throws Exception {
+    try (LoadGenerator generator = new LoadGenerator(plan, Progress.none())) {
+      return generator.run(workload);
+    }
+  }
+}

@@ -1,0 +1,69 @@
+package io.kvorum.benchmarks.load;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kvorum.benchmarks.load.RangeLoad.Shape;
+import io.kvorum.e2e.ServerProcess;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/// Runs every load against a server for one second. The server must answer all its requests, and
+/// the load must understand the answers.
+class LoadsIT {
+  private static final Keys KEYS = Keys.of(1_000);
+  private static final Values VALUES = new Values(256);
+
+  private static ServerProcess server;
+
+  @BeforeAll
+  static void startServer(@TempDir Path directory) throws Exception {
+    server = ServerProcess.kvorum(directory);
+    new BulkWriter("fill", server.endpoint(), VALUES).write(KEYS, KEYS.count(), 100);
+  }
+
+  @AfterAll
+  static void stopServer() {
+    server.close();
+  }
+
+  static List<Arguments> loads() {
+    return List.of(
+        Arguments.of("put", new PutLoad(KEYS, VALUES), 1),
+        Arguments.of("range", new RangeLoad(KEYS, Shape.KEY, 1, false), 1),
+        Arguments.of("range", new RangeLoad(KEYS, Shape.SPAN, 500, true), 500),
+        Arguments.of("page", new RangeLoad(KEYS, Shape.PAGE, 100, false), 1),
+        Arguments.of("range", new RangeLoad(KEYS, Shape.STREAM, 700, false), 700),
+        Arguments.of("txn-put", new TxnPutLoad(KEYS, VALUES, 10), 10),
+        Arguments.of("txn-write", new TxnMixedLoad(KEYS, VALUES, 0.5), 1),
+        Arguments.of("compare-and-put", new CompareAndPutLoad(KEYS, VALUES), 0),
+        Arguments.of("event", new FanOutLoad(KEYS, VALUES, 100, 7), 100),
+        Arguments.of("late watch", new LateWatchLoad(KEYS, 2, 1_000), 1_000),
+        Arguments.of("keep-alive", new KeepAliveLoad(Duration.ofMinutes(1)), 1),
+        Arguments.of("update", new KubernetesLoad(VALUES, 300, 100), 0));
+  }
+
+  /// @param units the lowest possible number of units per operation
+  @ParameterizedTest
+  @MethodSource("loads")
+  void load_runs_withoutAFailure(String kind, Workload load, int units) throws Exception {
+    LoadPlan plan =
+        LoadPlan.closed(List.of(server.endpoint()), 2, 4)
+            .lasting(Duration.ZERO, Duration.ofSeconds(1));
+
+    LoadResult result;
+    try (LoadGenerator generator = new LoadGenerator(plan, Progress.none())) {
+      result = generator.run(load);
+    }
+
+    assertThat(result.total().failures()).isEmpty();
+    assertThat(result.total().latencies()).containsKey(kind);
+    assertThat(result.total().units()).isGreaterThanOrEqualTo(units * result.total().operations());
+  }
+}

@@ -1,0 +1,95 @@
+package io.kvorum.cli.snapshot;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kvorum.client.Client;
+import io.kvorum.client.Get;
+import io.kvorum.raft.snapshot.SnapshotFolder;
+import io.kvorum.server.KvorumServer;
+import io.kvorum.server.KvorumServerBuilder;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// `kvorum snapshot save --data-dir`, which reads the directory of a stopped member.
+class OfflineBackupIT {
+  @TempDir private Path directory;
+
+  private static int snapshot(Object... arguments) {
+    return SnapshotCommand.run(Stream.of(arguments).map(String::valueOf).toList());
+  }
+
+  private static KvorumServerBuilder member(Path data) {
+    return KvorumServer.builder().dataDir(data).ephemeralPorts().unsafeNoFsync(true);
+  }
+
+  private static void put(KvorumServerBuilder member, String key) throws Exception {
+    try (KvorumServer server = member.start();
+        Client client = Client.of(server.endpoint().toString())) {
+      var _ = client.kv().put(key, "value").join();
+    }
+  }
+
+  private static Map<Path, Integer> hashes(Path root) throws IOException {
+    Map<Path, Integer> hashes = new TreeMap<>();
+    try (Stream<Path> paths = Files.walk(root)) {
+      for (Path file : paths.filter(Files::isRegularFile).toList()) {
+        hashes.put(file, Arrays.hashCode(Files.readAllBytes(file)));
+      }
+    }
+    return hashes;
+  }
+
+  @Test
+  void databaseBehindTheLog_saved_hasEveryWriteAndLeavesTheMemberUnchanged() throws Exception {
+    Path data = directory.resolve("stopped");
+    Path wal = directory.resolve("wal");
+    Path database = data.resolve("member/db");
+    Path flushed = Files.createDirectory(directory.resolve("flushed"));
+    put(member(data).walDir(wal), "flushed");
+    try (Stream<Path> files = Files.list(database)) {
+      for (Path file : files.toList()) {
+        Files.copy(file, flushed.resolve(database.relativize(file)));
+      }
+    }
+    put(member(data).walDir(wal), "logged");
+    SnapshotFolder.deleteTree(database);
+    Files.move(flushed, database); // as after a crash, which loses the memtables
+    List<Map<Path, Integer>> before = List.of(hashes(data), hashes(wal));
+    Path file = Files.createDirectory(directory.resolve("backups")).resolve("backup.db");
+
+    assertThat(snapshot("save", file, "--data-dir", data, "--wal-dir", wal)).isZero();
+
+    assertThat(List.of(hashes(data), hashes(wal))).isEqualTo(before);
+    assertThat(hashes(directory.resolve("backups"))).containsOnlyKeys(file);
+    Path restored = directory.resolve("restored");
+    assertThat(snapshot("restore", file, "--data-dir", restored)).isZero();
+    try (KvorumServer server = member(restored).start();
+        Client client = Client.of(server.endpoint().toString())) {
+      assertThat(client.kv().get(Get.prefix("")).join().getKvsList())
+          .extracting(pair -> pair.getKey().toStringUtf8())
+          .containsExactly("flushed", "logged");
+    }
+  }
+
+  @Test
+  void runningOrMissingMember_saved_isRefused() throws Exception {
+    Path data = directory.resolve("running");
+    Path file = directory.resolve("backup.db");
+
+    assertThat(snapshot("save", file, "--data-dir", data)).isOne();
+    assertThat(data).doesNotExist();
+    try (KvorumServer _ = member(data).start()) {
+      assertThat(snapshot("save", file, "--data-dir", data)).isOne();
+    }
+
+    assertThat(file).doesNotExist();
+  }
+}

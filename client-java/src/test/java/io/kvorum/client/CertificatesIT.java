@@ -1,0 +1,153 @@
+package io.kvorum.client;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.grpc.ManagedChannel;
+import io.grpc.StatusRuntimeException;
+import io.grpc.TlsServerCredentials.ClientAuth;
+import io.grpc.netty.NettyChannelBuilder;
+import io.kvorum.client.TestAuthority.ServerSide;
+import io.kvorum.client.tls.Certificates;
+import io.kvorum.client.tls.TlsMistake;
+import io.kvorum.proto.etcd.KVGrpc;
+import io.kvorum.proto.etcd.PutRequest;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
+import java.util.logging.Handler;
+import java.util.logging.Level;
+import java.util.logging.LogRecord;
+import java.util.logging.Logger;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// What becomes of new files, and what a client logs about them.
+class CertificatesIT {
+  private static final Logger LOG = Logger.getLogger(Certificates.class.getName());
+
+  @TempDir private Path directory;
+  private final List<String> warnings = new CopyOnWriteArrayList<>();
+  private final Handler handler =
+      new Handler() {
+        @Override
+        public void publish(LogRecord line) {
+          if (line.getLevel().equals(Level.WARNING)) {
+            warnings.add(line.getMessage());
+          }
+        }
+
+        @Override
+        public void flush() {}
+
+        @Override
+        public void close() {}
+      };
+
+  private Path file;
+  private TestAuthority first;
+  private Certificates certificates;
+
+  @BeforeEach
+  void start() throws Exception {
+    LOG.addHandler(handler);
+    LOG.setUseParentHandlers(false);
+    file = directory.resolve("ca.crt");
+    first = new TestAuthority("first");
+    first.writeTo(file);
+    certificates =
+        new Certificates(
+            new Certificates.Settings(
+                Optional.of(file), Optional.empty(), Optional.empty(), Optional.empty(), false));
+  }
+
+  @AfterEach
+  void stop() {
+    LOG.removeHandler(handler);
+    LOG.setUseParentHandlers(true);
+  }
+
+  /// Reads the files as often as it takes until new ones are in use.
+  private void renew() {
+    certificates.renew();
+    certificates.renew();
+  }
+
+  /// Whether a new connection accepts a server of this authority.
+  private boolean accepts(TestAuthority authority) throws Exception {
+    ServerSide side = ServerSide.of(authority.issue(), authority);
+    try (ScriptedServer server =
+        new ScriptedServer(ScriptedServer.listeningAt(0, side.credentials(ClientAuth.NONE)))) {
+      ManagedChannel channel =
+          NettyChannelBuilder.forTarget("dns:///" + server.endpoint())
+              .sslContext(certificates.context())
+              .build();
+      try {
+        KVGrpc.newBlockingStub(channel)
+            .withDeadlineAfter(ScriptedServer.WAIT_SECONDS, TimeUnit.SECONDS)
+            .put(PutRequest.getDefaultInstance());
+        return true;
+      } catch (StatusRuntimeException e) {
+        assertThat(TlsMistake.in(e.getStatus())).isPresent();
+        return false;
+      } finally {
+        channel.shutdownNow();
+      }
+    }
+  }
+
+  @Test
+  void newAuthority_filesReadAgain_replacesTheOldOne() throws Exception {
+    TestAuthority next = new TestAuthority("next");
+    next.writeTo(file);
+
+    renew();
+
+    assertThat(accepts(next)).isTrue();
+    assertThat(accepts(first)).isFalse();
+    assertThat(warnings).isEmpty();
+  }
+
+  @Test
+  void brokenFile_readManyTimes_leavesTheOldOneInForceAndIsReportedOnce() throws Exception {
+    Files.writeString(file, "broken");
+
+    renew();
+    renew();
+
+    assertThat(warnings)
+        .containsExactly(
+            "cannot use the new certificates, so the old ones stay in force: "
+                + file
+                + ": the file contains no certificate");
+    assertThat(accepts(first)).isTrue();
+  }
+
+  @Test
+  void brokenFile_mendedAndBrokenAgain_isReportedAgain() throws IOException {
+    Files.delete(file);
+    renew();
+    first.writeTo(file);
+    renew();
+    Files.delete(file);
+    renew();
+
+    assertThat(warnings).hasSize(2).allMatch(line -> line.contains("cannot read " + file));
+  }
+
+  /// Whoever replaces several files does so one after the other.
+  @Test
+  void fileThatIsJustBeingWritten_read_isNotJudgedYet() throws IOException {
+    Files.writeString(file, "broken");
+    certificates.renew();
+    first.writeTo(file);
+    renew();
+
+    assertThat(warnings).isEmpty();
+  }
+}

@@ -1,0 +1,167 @@
+package io.kvorum.client;
+
+import static io.kvorum.client.ScriptedServer.take;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import io.grpc.Status;
+import io.kvorum.client.coordination.Hold;
+import io.kvorum.client.coordination.Session;
+import io.kvorum.proto.etcd.RangeResponse;
+import io.kvorum.proto.etcd.ResponseHeader;
+import io.kvorum.proto.etcd.ResponseOp;
+import io.kvorum.proto.etcd.TxnRequest;
+import io.kvorum.proto.etcd.TxnResponse;
+import io.kvorum.proto.etcd.WatchCreateRequest;
+import io.kvorum.proto.etcd.WatchRequest;
+import io.kvorum.proto.etcd.WatchResponse;
+import io.kvorum.proto.mvcc.Event;
+import io.kvorum.proto.mvcc.KeyValue;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/// Locks at a server whose answers get lost, or that does not answer.
+class CoordinationIT {
+  private static final String NAME = "n";
+  private static final ByteString KEY = ByteString.copyFromUtf8("n/abc");
+  private static final long CREATED = 5;
+
+  private ScriptedServer server;
+  private Client client;
+
+  @BeforeEach
+  void start() throws IOException {
+    server = new ScriptedServer();
+    client = Client.of(server.endpoint());
+  }
+
+  @AfterEach
+  void stop() {
+    client.close();
+    server.close();
+  }
+
+  private static RangeResponse queue(KeyValue own) {
+    return RangeResponse.newBuilder()
+        .setHeader(ResponseHeader.newBuilder().setRevision(CREATED))
+        .addKvs(own)
+        .build();
+  }
+
+  private static KeyValue pair(ByteString key, long created) {
+    return KeyValue.newBuilder().setKey(key).setCreateRevision(created).build();
+  }
+
+  /// Lets the server answer that the key was created, and is behind these.
+  private void enterBehind(KeyValue... older) {
+    RangeResponse own = queue(pair(KEY, CREATED));
+    server.txnAnswer =
+        TxnResponse.newBuilder()
+            .setSucceeded(true)
+            .setHeader(own.getHeader())
+            .addResponses(ResponseOp.getDefaultInstance())
+            .addResponses(ResponseOp.newBuilder().setResponseRange(own))
+            .build();
+    server.rangeAnswer = own.toBuilder().addAllKvs(List.of(older)).build();
+  }
+
+  private static <T> T result(CompletableFuture<T> future) throws Exception {
+    return future.get(ScriptedServer.WAIT_SECONDS, TimeUnit.SECONDS);
+  }
+
+  private void awaitRequests(Class<?> type, int count) throws InterruptedException {
+    long deadlineNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(ScriptedServer.WAIT_SECONDS);
+    while (server.received.stream().filter(type::isInstance).count() < count) {
+      assertThat(System.nanoTime()).as("%s", server.received).isLessThan(deadlineNanos);
+      TimeUnit.MILLISECONDS.sleep(1);
+    }
+  }
+
+  private static WatchCreateRequest created(
+      ScriptedServer.Stream<WatchRequest, WatchResponse> watches, long id)
+      throws InterruptedException {
+    WatchCreateRequest request = watches.next().getCreateRequest();
+    watches.responses().onNext(WatchResponse.newBuilder().setCreated(true).setWatchId(id).build());
+    return request;
+  }
+
+  /// The first request for the lock is still on its way when the second one succeeds. It must not
+  /// create the key again after the lock was released.
+  @Test
+  void requestWithoutAnswer_thatArrivesLate_doesNotTakeTheLockAgain() throws Exception {
+    Session session = result(Session.open(client, Duration.ofMinutes(10)));
+    server.failures.add(Status.UNAVAILABLE.withDescription("etcdserver: request timed out"));
+    enterBehind();
+
+    Hold hold = result(session.lock(NAME));
+    assertThat(hold.token()).isEqualTo(CREATED);
+    assertThat(server.received.stream().filter(TxnRequest.class::isInstance))
+        .as("the same request, twice")
+        .hasSize(2)
+        .containsOnly(server.received.get(1));
+    assertThat(created(take(server.watches), 0).getStartRevision()).isEqualTo(CREATED + 1);
+    hold.close();
+    var watches = take(server.watches); // begins when the key has been deleted
+    assertThat(created(watches, 0).getKey()).isEqualTo(KEY);
+    watches
+        .responses()
+        .onNext(
+            WatchResponse.newBuilder()
+                .addEvents(Event.newBuilder().setKv(pair(KEY, 8).toBuilder().setModRevision(8)))
+                .build());
+
+    awaitRequests(TxnRequest.class, 4); // two to enter, and two to leave
+  }
+
+  @Test
+  void historyCompacted_beforeTheWatchBegins_theQueueIsReadAgain() throws Exception {
+    Session session = result(Session.open(client, Duration.ofMinutes(10)));
+    enterBehind(pair(ByteString.copyFromUtf8("n/1"), 4));
+    CompletableFuture<Hold> turn = session.lock(NAME);
+    var watches = take(server.watches);
+    assertThat(created(watches, 0).getKey()).isEqualTo(KEY);
+    assertThat(created(watches, 1).getKey().toStringUtf8()).isEqualTo("n/1");
+    assertThat(turn).isNotDone();
+    server.rangeAnswer = queue(pair(KEY, CREATED));
+
+    watches
+        .responses()
+        .onNext(
+            WatchResponse.newBuilder()
+                .setWatchId(1)
+                .setCanceled(true)
+                .setCompactRevision(50)
+                .build());
+
+    assertThat(result(turn).isHeld()).isTrue();
+  }
+
+  @Test
+  void sessionThatIsNotRenewed_endsWithItsLocks() throws Exception {
+    Session session = result(Session.open(client, Duration.ofSeconds(1)));
+    enterBehind();
+    Hold hold = result(session.lock(NAME));
+
+    assertThat(result(hold.lost())).hasMessageContaining("the session has ended");
+    assertThat(hold.isHeld()).isFalse();
+    assertThat(session.lock(NAME)).failsWithin(Duration.ofSeconds(ScriptedServer.WAIT_SECONDS));
+  }
+
+  @Test
+  void clientClosed_holderIsToldThatNobodyRenewsItsLock() throws Exception {
+    Session session = result(Session.open(client, Duration.ofMinutes(10)));
+    enterBehind();
+    Hold hold = result(session.lock(NAME));
+
+    client.close();
+
+    assertThat(result(hold.lost())).hasMessageContaining("the client was closed");
+    assertThat(hold.isHeld()).isFalse();
+  }
+}

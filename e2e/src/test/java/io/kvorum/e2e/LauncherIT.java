@@ -1,0 +1,264 @@
+package io.kvorum.e2e;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/// Runs `./kvorum` in a fresh checkout, with scripts in place of Maven and the JDK. The script for
+/// Maven waits for a line in the named pipe `go`, and writes its begin and its end to the file
+/// `story`.
+@Timeout(value = 10, unit = TimeUnit.MINUTES)
+class LauncherIT {
+  private static final Path ROOT = Path.of(System.getProperty("kvorum.root", "."));
+  private static final List<String> TOOLS =
+      List.of(
+          "sh",
+          "dirname",
+          "readlink",
+          "find",
+          "mkdir",
+          "mkfifo",
+          "touch",
+          "tee",
+          "awk",
+          "cat",
+          "mv",
+          "rm",
+          "rmdir",
+          "grep",
+          "head",
+          "uname",
+          "perl",
+          "env",
+          "sed");
+  private static final String MAVEN =
+      """
+      #!/bin/sh
+      echo begin >>story
+      read -r _ <go
+      mkdir -p cli/target/dist/lib
+      echo end >>story
+      """;
+  private static final String JAVA =
+      """
+      #!/bin/sh
+      case "$*" in *io.kvorum.cli.server.ServerCommand*) echo "served, LC_ALL=$LC_ALL: $*" ;; esac
+      """;
+
+  /// Finds the commands in the launcher's help.
+  private static final Pattern COMMAND = Pattern.compile("^  (\\S+)", Pattern.MULTILINE);
+
+  /// Finds the commands in the server's help.
+  private static final Pattern EXAMPLE = Pattern.compile("^  kvorum (\\S+)", Pattern.MULTILINE);
+
+  @TempDir Path directory;
+  private Path checkout;
+  private Path tools;
+  private final List<Process> started = new ArrayList<>();
+
+  @BeforeEach
+  void checkOut() throws Exception {
+    checkout = Files.createDirectory(directory.resolve("checkout"));
+    tools = Files.createDirectory(directory.resolve("tools"));
+    Files.createDirectory(checkout.resolve("build"));
+    Files.createDirectories(checkout.resolve("deploy/distribution"));
+    for (String file :
+        List.of("kvorum", "build/launcher.sh", "deploy/distribution/kvorum", "pom.xml")) {
+      Files.copy(ROOT.resolve(file), checkout.resolve(file));
+    }
+    Path jdk = directory.resolve("jdk");
+    Files.createDirectories(jdk.resolve("bin"));
+    Files.writeString(
+        jdk.resolve("release"), "JAVA_VERSION=\"25.0.1\"\nJAVA_RUNTIME_VERSION=\"25.0.1+8\"\n");
+    script(jdk.resolve("bin").resolve("java"), JAVA);
+    script(jdk.resolve("bin").resolve("jar"), "#!/bin/sh\ntouch \"$3\"\n");
+    script(tools.resolve("mvn"), MAVEN);
+    for (String tool : TOOLS) {
+      offer(tool);
+    }
+    Processes.run("mkfifo", checkout.resolve("go").toString());
+  }
+
+  @AfterEach
+  void stop() {
+    started.forEach(process -> Processes.killTree(process.toHandle()));
+  }
+
+  private static void script(Path file, String text) throws IOException {
+    Files.writeString(file, text);
+    assertThat(file.toFile().setExecutable(true)).isTrue();
+  }
+
+  /// Makes a program of this machine available to the launcher.
+  private void offer(String tool) throws IOException {
+    var found = Processes.find(tool);
+    if (found.isPresent()) {
+      script(tools.resolve(tool), "#!/bin/sh\nexec " + found.get() + " \"$@\"\n");
+    }
+  }
+
+  private Process launch(String... arguments) throws IOException {
+    List<String> command = new ArrayList<>(List.of(checkout.resolve("kvorum").toString()));
+    command.addAll(List.of(arguments));
+    return launch(directory.resolve("jdk"), command.toArray(String[]::new));
+  }
+
+  /// Runs the command with a nearly empty environment.
+  private Process launch(Path jdk, String... command) throws IOException {
+    ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true);
+    builder.environment().clear();
+    builder.environment().put("PATH", tools.toString());
+    builder.environment().put("KVORUM_JAVA_HOME", jdk.toString());
+    Process process = Processes.start(builder);
+    started.add(process);
+    return process;
+  }
+
+  /// Lets one run of Maven finish. Waits until Maven has started.
+  private void letMavenEnd() throws IOException {
+    Files.writeString(checkout.resolve("go"), "on\n");
+  }
+
+  private List<String> story() throws IOException {
+    return Files.readAllLines(checkout.resolve("story"));
+  }
+
+  private static String rest(BufferedReader output) {
+    return String.join("\n", output.lines().toList());
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"flock", "perl"})
+  void threeLaunchersInAFreshCheckout_startedAtOnce_oneBuildsAndAllServe(String locksWith)
+      throws Exception {
+    if (locksWith.equals("flock")) {
+      offer("flock");
+    }
+    List<BufferedReader> outputs = new ArrayList<>();
+    for (int i = 0; i < 3; i++) {
+      outputs.add(launch("server", "--name=n" + i).inputReader());
+    }
+
+    List<String> first = new ArrayList<>();
+    for (BufferedReader output : outputs) {
+      first.add(output.readLine());
+    }
+    letMavenEnd();
+
+    assertThat(first)
+        .containsExactlyInAnyOrder(
+            "kvorum: building (once; later starts skip this) ...",
+            "kvorum: somebody else is building here; waiting ...",
+            "kvorum: somebody else is building here; waiting ...");
+    for (BufferedReader output : outputs) {
+      assertThat(rest(output)).contains("served");
+    }
+    assertThat(story()).containsExactly("begin", "end");
+  }
+
+  @Test
+  void launcherThatBuilds_killed_theNextOneBuildsOnceItsMavenHasEnded() throws Exception {
+    offer("flock");
+    Process builder = launch("server");
+    builder.inputReader().readLine();
+    BufferedReader next = launch("server").inputReader();
+    String first = next.readLine();
+
+    builder.destroyForcibly().waitFor();
+    letMavenEnd();
+    String second = next.readLine();
+    letMavenEnd();
+
+    assertThat(first).contains("waiting");
+    assertThat(second).contains("building");
+    assertThat(rest(next)).contains("served");
+    assertThat(story()).containsExactly("begin", "end", "begin", "end");
+  }
+
+  /// Starts the server as a service manager or a container does. The arguments are written to a
+  /// script, because the JVM of this test may itself run without a locale and could not pass them
+  /// on.
+  @Test
+  void serverWithoutALocale_givenNamesBeyondAscii_keepsThem() throws Exception {
+    Path built = Path.of("cli", "target", "dist");
+    Path target = Files.createDirectories(checkout.resolve(built));
+    Files.createSymbolicLink(
+        target.resolve("lib"), ROOT.resolve(built).resolve("lib").toRealPath());
+    stamp(target.resolve("built"), 1);
+    stamp(target.resolve(System.getProperty("java.runtime.version") + ".trained"), 2);
+    Path start = directory.resolve("start");
+    script(
+        start,
+        """
+        #!/bin/sh
+        cd "${0%%/*}" && exec checkout/kvorum server --name=nöd1 --data-dir=dät \\
+          --warning-unary-request-duration=1µs --listen-peer-urls=http://127.0.0.1:%d \\
+          --listen-client-urls=http://127.0.0.1:%d --advertise-client-urls=http://127.0.0.1:1
+        """
+            .formatted(Ports.free(), Ports.free()));
+
+    List<String> lines = new ArrayList<>();
+    BufferedReader output =
+        launch(Path.of(System.getProperty("java.home")), start.toString())
+            .inputReader(StandardCharsets.UTF_8);
+    do {
+      lines.add(output.readLine());
+    } while (lines.getLast() != null && !lines.getLast().contains("ready to serve"));
+
+    assertThat(lines.getLast()).as("%s", lines).isNotNull();
+    assertThat(lines).anyMatch(line -> line.contains("\"name\":\"nöd1\",\"data-dir\":\"dät\""));
+    script(start, "#!/bin/sh\ntest -d \"${0%/*}/dät/member\"\n");
+    Processes.run(start.toString());
+  }
+
+  /// Creates a stamp file of the launcher that is newer than all sources.
+  private static void stamp(Path file, int minutesFromNow) throws IOException {
+    Files.createFile(file);
+    Files.setLastModifiedTime(
+        file, FileTime.from(Instant.now().plus(Duration.ofMinutes(minutesFromNow))));
+  }
+
+  @Test
+  void commandsThatTheHelpNames_given_exist() throws Exception {
+    offer("flock");
+    Process serverHelp =
+        new ProcessBuilder(
+                Stream.concat(ServerKind.KVORUM.command().stream(), Stream.of("--help")).toList())
+            .redirectErrorStream(true)
+            .start();
+    started.add(serverHelp);
+    Set<String> commands =
+        Stream.concat(
+                COMMAND.matcher(rest(launch("--help").inputReader())).results(),
+                EXAMPLE.matcher(rest(serverHelp.inputReader())).results())
+            .map(found -> found.group(1))
+            .collect(Collectors.toSet());
+
+    assertThat(commands).contains("server", "cluster", "bench", "--version");
+    for (String command : commands) {
+      BufferedReader output = launch(command, "--help").inputReader();
+      assertThat(output.readLine()).as(command).doesNotContain("unknown command");
+    }
+  }
+}

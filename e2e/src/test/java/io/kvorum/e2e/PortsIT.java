@@ -1,0 +1,43 @@
+package io.kvorum.e2e;
+
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+
+class PortsIT {
+  @Test
+  void aPortThatAnotherProcessWasGiven_isNotOurs_untilItEnds() throws Exception {
+    Process other =
+        new ProcessBuilder(
+                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                "-cp",
+                System.getProperty("java.class.path"),
+                Other.class.getName())
+            .redirectError(ProcessBuilder.Redirect.INHERIT)
+            .start();
+    int port;
+    try (BufferedReader said = other.inputReader(StandardCharsets.US_ASCII)) {
+      port = Integer.parseInt(said.readLine());
+      assertFalse(Ports.tryReserve(port));
+    } finally {
+      other.destroyForcibly();
+    }
+    other.waitFor();
+    assertTrue(Ports.tryReserve(port));
+  }
+
+  /// A process that takes a port, prints its number, and runs until it is killed.
+  static final class Other {
+    private Other() {}
+
+    static void main() throws IOException {
+      IO.println(Ports.free());
+      System.in.read();
+    }
+  }
+}

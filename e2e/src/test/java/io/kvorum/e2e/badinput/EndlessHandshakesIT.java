@@ -1,0 +1,49 @@
+package io.kvorum.e2e.badinput;
+
+import io.grpc.ChannelCredentials;
+import io.kvorum.e2e.ServerProcess;
+import io.kvorum.e2e.StalledHandshakes;
+import io.kvorum.e2e.TestCertificateAuthority;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Begins many TLS handshakes and never ends them, as in etcd's advisory GHSA-6vch-q96h-7gc3.
+class EndlessHandshakesIT {
+  private static final int HANDSHAKES = 1_000;
+  private static final int NEW_CLIENTS = 5;
+
+  /// Shorter than the time after which the server gives up a handshake.
+  private static final Duration SLOWEST_CALL = Duration.ofSeconds(8);
+
+  @TempDir private Path directory;
+
+  @Test
+  void thousandHandshakesThatNeverEnd_delayNobody() throws Exception {
+    TestCertificateAuthority authority = new TestCertificateAuthority("authority");
+    ChannelCredentials user = authority.issueTo(directory.resolve("user"), "user").credentials();
+    try (ServerProcess server =
+            ServerProcess.withTls(
+                directory,
+                authority.issueTo(directory.resolve("server"), "server", "127.0.0.1"),
+                List.of());
+        OrdinaryClient ordinary = OrdinaryClient.start(connected(server, user), "ordinary/", 200);
+        StalledHandshakes _ = StalledHandshakes.open(server.clientPort(), HANDSHAKES)) {
+      for (int i = 0; i < NEW_CLIENTS; i++) {
+        try (TestClient client = TestClient.of(server, user)) {
+          long _ = client.put("new/" + i, "served");
+        }
+      }
+
+      ordinary.finish(SLOWEST_CALL);
+    }
+  }
+
+  private static TestClient connected(ServerProcess server, ChannelCredentials user) {
+    TestClient client = TestClient.of(server, user);
+    long _ = client.put("first", "call");
+    return client;
+  }
+}

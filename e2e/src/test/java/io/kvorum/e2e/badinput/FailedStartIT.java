@@ -1,0 +1,90 @@
+package io.kvorum.e2e.badinput;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kvorum.e2e.OperatorWords;
+import io.kvorum.e2e.Ports;
+import io.kvorum.e2e.ServerKind;
+import io.kvorum.e2e.ServerProcess;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// A member that cannot start must say what has failed and why.
+class FailedStartIT {
+  private static final Duration PATIENCE = Duration.ofMinutes(1);
+
+  @TempDir static Path running;
+  @TempDir Path directory;
+  private static ServerProcess server;
+
+  @BeforeAll
+  static void start() throws Exception {
+    server = ServerProcess.kvorum(running);
+  }
+
+  @AfterAll
+  static void stop() throws Exception {
+    server.close();
+    OperatorWords.assertIn(server.logFile());
+  }
+
+  /// Starts a server that must end with status 1, and returns the last line of its output.
+  private String failureWith(String... flags) throws Exception {
+    List<String> all =
+        new ArrayList<>(
+            List.of(
+                "--name=default",
+                "--data-dir=" + directory.resolve("data"),
+                "--listen-peer-urls=http://127.0.0.1:" + Ports.free(),
+                "--listen-client-urls=http://127.0.0.1:" + Ports.free(),
+                "--advertise-client-urls=http://127.0.0.1:1"));
+    all.addAll(List.of(flags));
+    try (ServerProcess failing =
+        ServerProcess.spawn(ServerKind.KVORUM, directory, Map.of(), 1, all)) {
+      assertThat(failing.awaitExit(PATIENCE)).isEqualTo(1);
+      OperatorWords.assertIn(failing.logFile());
+      return Files.readAllLines(failing.logFile()).stream()
+          .filter(line -> line.contains("\"level\":\"error\""))
+          .reduce("", (_, last) -> last);
+    }
+  }
+
+  @Test
+  void clientPortInUse_started_namesTheUrlAndTheReason() throws Exception {
+    String url = "http://" + server.endpoint();
+
+    assertThat(failureWith("--listen-client-urls=" + url))
+        .contains(
+            "\"msg\":\"failed to start\"",
+            "\"error\":\"cannot listen on " + url + ": Address already in use\"");
+  }
+
+  @Test
+  void peerPortInUse_started_namesTheAddressAndTheReason() throws Exception {
+    assertThat(failureWith("--listen-peer-urls=http://" + server.endpoint()))
+        .contains(
+            "\"msg\":\"failed to start\"",
+            "\"error\":\"cannot listen on ",
+            server.endpoint() + ": Address already in use\"");
+  }
+
+  @Test
+  void dataDirectoryInUse_started_saysSo() throws Exception {
+    assertThat(failureWith("--data-dir=" + running.resolve("default.etcd")))
+        .contains("\"msg\":\"failed to start\"", "data directory is in use by another process");
+  }
+
+  @Test
+  void configurationFileMissing_started_saysSo() throws Exception {
+    assertThat(failureWith("--config-file=" + directory.resolve("none.yaml")))
+        .contains("no such file: ");
+  }
+}

@@ -1,0 +1,148 @@
+package io.kvorum.e2e.badinput;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import com.google.protobuf.ByteString;
+import io.grpc.StatusRuntimeException;
+import io.kvorum.e2e.ServerProcess;
+import io.kvorum.e2e.Tmpfs;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/// The disk is full when a member starts, or becomes full while clients write. The member must
+/// report this and end. When there is space again, everything that it had acknowledged must be
+/// there.
+class FullDiskIT {
+  private static final int STATUS_REFUSED = 1;
+  private static final int STATUS_BROKEN_STORAGE = 74;
+  private static final int VALUE_BYTES = 100_000;
+  private static final int AMPLE_MIB = 600;
+
+  @TempDir private Path directory;
+
+  @BeforeEach
+  void check() throws Exception {
+    assumeTrue(
+        Tmpfs.isAvailable(directory),
+        "needs to mount a tmpfs: run as root with the capability SYS_ADMIN");
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 10})
+  void newDirectory_withoutRoom_endsTheServerAndIsUsedOnceThereIsSome(int mebibytes)
+      throws Exception {
+    try (Tmpfs disk = Tmpfs.mount(directory.resolve("disk"), mebibytes)) {
+      int written = writeUntilItEnds(disk, 0);
+      disk.resize(AMPLE_MIB);
+      verify(disk, written);
+    }
+  }
+
+  @Test
+  void knownDirectory_withoutRoom_endsTheServerAndKeepsAll() throws Exception {
+    try (Tmpfs disk = Tmpfs.mount(directory.resolve("disk"), 300)) {
+      int written;
+      try (ServerProcess server = start(disk);
+          TestClient client = TestClient.of(server)) {
+        for (written = 0; written < 50; written++) {
+          long _ = client.put("key/" + written, value(written));
+        }
+        int _ = server.terminate();
+      }
+      disk.fill();
+
+      written = writeUntilItEnds(disk, written);
+
+      disk.freeSpace();
+      verify(disk, written);
+    }
+  }
+
+  @Test
+  void runningServer_whoseDiskFillsUp_stopsAndLosesNothingAcknowledged() throws Exception {
+    try (Tmpfs disk = Tmpfs.mount(directory.resolve("disk"), 300)) {
+      int written = 0;
+      try (ServerProcess server = start(disk);
+          TestClient client = TestClient.of(server)) {
+        for (; written < 20; written++) {
+          long _ = client.put("key/" + written, value(written));
+        }
+        disk.fill();
+        written = writeUntilBroken(server, client, written);
+      }
+      disk.freeSpace();
+      verify(disk, written);
+    }
+  }
+
+  /// Starts a server on a full disk. It must report the problem and end, either at once or after a
+  /// few writes, because it may first reuse some free pages.
+  private int writeUntilItEnds(Tmpfs disk, int from) throws Exception {
+    try (ServerProcess server = start(disk);
+        TestClient client = TestClient.of(server)) {
+      return writeUntilBroken(server, client, from);
+    } catch (IOException refusal) {
+      assertThat(refusal)
+          .hasMessageStartingWith("server exited with status " + STATUS_REFUSED + ":")
+          .hasMessageContaining("No space left on device")
+          .hasMessageNotContaining("Exception in thread");
+      return from;
+    } finally {
+      Files.delete(directory.resolve("server.log"));
+    }
+  }
+
+  private static int writeUntilBroken(ServerProcess server, TestClient client, int from)
+      throws Exception {
+    int written = writeUntilRefused(client, from);
+    assertThat(server.awaitExit(Duration.ofMinutes(2))).isEqualTo(STATUS_BROKEN_STORAGE);
+    assertThat(Files.readString(server.logFile()))
+        .contains("storage failed, the member stops")
+        .contains("No space left on device");
+    return written;
+  }
+
+  private static int writeUntilRefused(TestClient client, int from) {
+    int written = from;
+    try {
+      for (; written < 10_000; written++) {
+        long _ = client.put("key/" + written, value(written));
+      }
+    } catch (StatusRuntimeException e) {
+      return written;
+    }
+    throw new AssertionError("nothing was refused on a full disk");
+  }
+
+  /// Checks that every acknowledged write is there, and that the server accepts more.
+  private void verify(Tmpfs disk, int written) throws IOException {
+    try (ServerProcess server = start(disk);
+        TestClient client = TestClient.of(server)) {
+      for (int number = 0; number < written; number++) {
+        assertThat(client.get("key/" + number).getKvsList())
+            .as("key/%d of %d", number, written)
+            .hasSize(1)
+            .allSatisfy(pair -> assertThat(pair.getValue().size()).isEqualTo(VALUE_BYTES));
+      }
+      assertThat(client.put("more", "room")).isPositive();
+    }
+  }
+
+  private static ByteString value(int number) {
+    byte[] bytes = new byte[VALUE_BYTES];
+    bytes[0] = (byte) number;
+    return ByteString.copyFrom(bytes);
+  }
+
+  private ServerProcess start(Tmpfs disk) throws IOException {
+    return ServerProcess.kvorum(directory, "--data-dir=" + disk.root().resolve("data"));
+  }
+}

@@ -1,0 +1,113 @@
+package io.kvorum.e2e.badinput;
+
+import io.kvorum.e2e.CertificateFiles;
+import io.kvorum.e2e.Ports;
+import io.kvorum.e2e.ServerProcess;
+import io.kvorum.e2e.TestCertificateAuthority;
+import io.netty.pkitesting.X509Bundle;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import javax.net.ssl.SSLContext;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Sends malformed input to all ports of two members, of which one demands TLS and certificates;
+/// see [FuzzRun].
+class FuzzedPortsIT {
+  private static final int SECONDS = FuzzRun.seconds(10);
+
+  @TempDir private Path directory;
+
+  @Test
+  void malformedInput_sentToAllPorts_hurtsNobody() throws Exception {
+    TestCertificateAuthority authority = new TestCertificateAuthority("authority");
+    X509Bundle user = authority.issue("user", "127.0.0.1");
+    int peerPort = Ports.free();
+    int encryptedPeerPort = Ports.free();
+    try (FuzzedMember plain = plain(peerPort);
+        FuzzedMember encrypted = encrypted(encryptedPeerPort, authority, user)) {
+      List<FuzzedPort> ports = new ArrayList<>();
+      ports.addAll(ports(plain, peerPort));
+      ports.addAll(encryptedPorts(encrypted, encryptedPeerPort, contextOf(user)));
+
+      FuzzRun.run(SECONDS, List.of(plain, encrypted), ports);
+    }
+  }
+
+  private FuzzedMember plain(int peerPort) throws IOException {
+    ServerProcess server =
+        ServerProcess.kvorum(
+            Files.createDirectory(directory.resolve("plain")),
+            FuzzedMember.SMALL_HEAP,
+            "--listen-peer-urls=http://127.0.0.1:" + peerPort);
+    return FuzzedMember.of(server, TestClient.of(server));
+  }
+
+  private FuzzedMember encrypted(int peerPort, TestCertificateAuthority authority, X509Bundle user)
+      throws IOException {
+    Path home = Files.createDirectory(directory.resolve("encrypted"));
+    ServerProcess server =
+        ServerProcess.withTls(
+            home,
+            FuzzedMember.SMALL_HEAP,
+            authority.issueTo(home.resolve("own"), "server", "127.0.0.1"),
+            List.of(),
+            "--listen-peer-urls=https://127.0.0.1:" + peerPort);
+    CertificateFiles files =
+        new CertificateFiles(
+            home.resolve("user"), CertificateFiles.Replacement.PER_FILE, user, authority);
+    return FuzzedMember.of(server, TestClient.of(server, files.credentials()));
+  }
+
+  /// A client that presents this certificate, and trusts its authority.
+  private static SSLContext contextOf(X509Bundle certificate) throws GeneralSecurityException {
+    SSLContext context = SSLContext.getInstance("TLS");
+    context.init(
+        certificate.toKeyManagerFactory().getKeyManagers(),
+        certificate.toTrustManagerFactory().getTrustManagers(),
+        null);
+    return context;
+  }
+
+  private static List<Recording> ofMembers(FuzzedMember receiver) {
+    return Recording.ofMembers(receiver.self().getClusterId(), receiver.self().getMemberId());
+  }
+
+  private static List<FuzzedPort> ports(FuzzedMember member, int peerPort) {
+    return List.of(
+        new FuzzedPort(
+            "clients", member.server().clientPort(), Optional.empty(), Recording.ofClients()),
+        new FuzzedPort("members", peerPort, Optional.empty(), ofMembers(member)));
+  }
+
+  private static List<FuzzedPort> encryptedPorts(FuzzedMember member, int members, SSLContext user)
+      throws IOException {
+    int clients = member.server().clientPort();
+    List<Recording> ofClients = Recording.ofClients();
+    List<Recording> ofMembers = ofMembers(member);
+    return List.of(
+        new FuzzedPort(
+            "clients with TLS", clients, Optional.empty(), withTls(clients, user, ofClients)),
+        new FuzzedPort(
+            "members with TLS", members, Optional.empty(), withTls(members, user, ofMembers)),
+        new FuzzedPort("clients inside TLS", clients, Optional.of(user), ofClients),
+        new FuzzedPort("members inside TLS", members, Optional.of(user), ofMembers));
+  }
+
+  /// Returns these recordings, and as many of TLS handshakes.
+  private static List<Recording> withTls(int port, SSLContext user, List<Recording> plainText)
+      throws IOException {
+    Recording older = Recording.ofTls(port, user, "TLSv1.2");
+    Recording newer = Recording.ofTls(port, user, "TLSv1.3");
+    List<Recording> all = new ArrayList<>(plainText);
+    for (int i = 0; i < plainText.size(); i++) {
+      all.add(i % 2 == 0 ? older : newer);
+    }
+    return all;
+  }
+}

@@ -1,0 +1,351 @@
+package io.kvorum.e2e.badinput;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.MessageLite;
+import io.grpc.CallOptions;
+import io.grpc.Channel;
+import io.grpc.ClientInterceptors;
+import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.grpc.netty.NettyChannelBuilder;
+import io.grpc.stub.ClientCalls;
+import io.grpc.stub.MetadataUtils;
+import io.kvorum.e2e.ServerProcess;
+import io.kvorum.proto.auth.Permission;
+import io.kvorum.proto.etcd.AuthEnableRequest;
+import io.kvorum.proto.etcd.AuthGrpc;
+import io.kvorum.proto.etcd.AuthGrpc.AuthBlockingStub;
+import io.kvorum.proto.etcd.AuthRoleAddRequest;
+import io.kvorum.proto.etcd.AuthRoleDeleteRequest;
+import io.kvorum.proto.etcd.AuthRoleGetRequest;
+import io.kvorum.proto.etcd.AuthRoleGrantPermissionRequest;
+import io.kvorum.proto.etcd.AuthRoleRevokePermissionRequest;
+import io.kvorum.proto.etcd.AuthUserAddRequest;
+import io.kvorum.proto.etcd.AuthUserChangePasswordRequest;
+import io.kvorum.proto.etcd.AuthUserDeleteRequest;
+import io.kvorum.proto.etcd.AuthUserGetRequest;
+import io.kvorum.proto.etcd.AuthUserGrantRoleRequest;
+import io.kvorum.proto.etcd.AuthUserRevokeRoleRequest;
+import io.kvorum.proto.etcd.AuthenticateRequest;
+import io.kvorum.proto.etcd.KVGrpc;
+import io.kvorum.proto.etcd.RangeRequest;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.time.Duration;
+import java.util.Base64;
+import java.util.List;
+import java.util.Map;
+import java.util.SplittableRandom;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import javax.crypto.Mac;
+import javax.crypto.spec.SecretKeySpec;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Sends malformed tokens, and malformed requests about users, to two members: one issues simple
+/// tokens, the other one signed tokens. Meanwhile, an ordinary user works on both. Neither member
+/// may crash, let a stranger in, or log a secret. [FuzzRun] has the settings.
+class FuzzedUsersIT {
+  private static final int SECONDS = FuzzRun.seconds(3);
+  private static final long SEED = FuzzRun.SEED;
+  private static final Duration SLOWEST_CALL = Duration.ofSeconds(10);
+
+  private static final String PASSWORD = "the-password-of-everybody";
+  private static final String SECRET = "the secret with which all tokens are signed";
+  private static final String CLAIMS =
+      "{\"username\":\"%s\",\"revision\":1000000000,\"exp\":4000000000}";
+
+  /// What no log line may contain: these secrets, and the beginning of hashes of passwords, as they
+  /// are and in Base64.
+  private static final List<String> HIDDEN = List.of(PASSWORD, SECRET, "$2a$", "JDJhJD");
+
+  /// Sends and receives messages as they are.
+  private static final MethodDescriptor.Marshaller<ByteString> BYTES =
+      new MethodDescriptor.Marshaller<>() {
+        @Override
+        public InputStream stream(ByteString message) {
+          return message.newInput();
+        }
+
+        @Override
+        public ByteString parse(InputStream message) {
+          try {
+            return ByteString.readFrom(message);
+          } catch (IOException e) {
+            throw new UncheckedIOException(e);
+          }
+        }
+      };
+
+  /// What gRPC answers when a handler throws an exception.
+  private static final String CRASHED = "Application error processing RPC";
+
+  private static final ByteString READING =
+      RangeRequest.newBuilder().setKey(bytes("ordinary/0")).build().toByteString();
+
+  /// Requests about a user and a role that nobody needs. Those who log in give another password,
+  /// because the log names the user, and a malformed request may have the password in this place.
+  private static final List<Map.Entry<String, MessageLite>> REQUESTS =
+      List.of(
+          Map.entry(
+              "Authenticate",
+              AuthenticateRequest.newBuilder().setName("fuzzed").setPassword("guessed").build()),
+          Map.entry(
+              "UserAdd",
+              AuthUserAddRequest.newBuilder().setName("fuzzed").setPassword(PASSWORD).build()),
+          Map.entry("UserGet", AuthUserGetRequest.newBuilder().setName("fuzzed").build()),
+          Map.entry("UserDelete", AuthUserDeleteRequest.newBuilder().setName("fuzzed").build()),
+          Map.entry(
+              "UserChangePassword",
+              AuthUserChangePasswordRequest.newBuilder()
+                  .setName("fuzzed")
+                  .setPassword(PASSWORD)
+                  .build()),
+          Map.entry(
+              "UserGrantRole",
+              AuthUserGrantRoleRequest.newBuilder().setUser("fuzzed").setRole("fuzzed").build()),
+          Map.entry(
+              "UserRevokeRole",
+              AuthUserRevokeRoleRequest.newBuilder().setName("fuzzed").setRole("fuzzed").build()),
+          Map.entry("RoleAdd", AuthRoleAddRequest.newBuilder().setName("fuzzed").build()),
+          Map.entry("RoleGet", AuthRoleGetRequest.newBuilder().setRole("fuzzed").build()),
+          Map.entry("RoleDelete", AuthRoleDeleteRequest.newBuilder().setRole("fuzzed").build()),
+          Map.entry("RoleGrantPermission", grant("fuzzed", "k", "l")),
+          Map.entry(
+              "RoleRevokePermission",
+              AuthRoleRevokePermissionRequest.newBuilder()
+                  .setRole("fuzzed")
+                  .setKey(bytes("k"))
+                  .setRangeEnd(bytes("l"))
+                  .build()));
+
+  @TempDir private Path directory;
+
+  private static ByteString bytes(String text) {
+    return ByteString.copyFromUtf8(text);
+  }
+
+  private static AuthRoleGrantPermissionRequest grant(String role, String key, String rangeEnd) {
+    return AuthRoleGrantPermissionRequest.newBuilder()
+        .setName(role)
+        .setPerm(
+            Permission.newBuilder()
+                .setPermType(Permission.Type.READWRITE)
+                .setKey(bytes(key))
+                .setRangeEnd(bytes(rangeEnd)))
+        .build();
+  }
+
+  @Test
+  void malformedTokensAndRequests_sentToMembersWithUsers_hurtNobody() throws Exception {
+    Path secret = Files.writeString(directory.resolve("secret"), SECRET);
+    try (Subject simple = new Subject(directory.resolve("simple"), "simple");
+        Subject signed =
+            new Subject(directory.resolve("signed"), "jwt,sign-method=HS256,priv-key=" + secret)) {
+      long deadlineNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(SECONDS);
+      Future<Integer> first;
+      Future<Integer> second;
+
+      try (ExecutorService threads = Executors.newCachedThreadPool()) {
+        first = threads.submit(() -> simple.attack(SEED, deadlineNanos));
+        second = threads.submit(() -> signed.attack(SEED + 1, deadlineNanos));
+      }
+
+      FuzzRun.record(SECONDS, "simple tokens, signed tokens", List.of(first.get(), second.get()));
+      simple.check();
+      signed.check();
+    }
+  }
+
+  /// A member with access control, and an ordinary user who works on it.
+  private static final class Subject implements AutoCloseable {
+    private final ServerProcess server;
+    private final ManagedChannel channel;
+    private final boolean hasSimpleTokens;
+    private final String tokenOfRoot;
+    private final String tokenOfStranger;
+    private final OrdinaryClient ordinary;
+
+    Subject(Path home, String tokens) throws IOException {
+      server =
+          ServerProcess.kvorum(
+              Files.createDirectory(home), "--bcrypt-cost=4", "--auth-token=" + tokens);
+      channel = server.newChannel();
+      hasSimpleTokens = tokens.equals("simple");
+      AuthBlockingStub auth = AuthGrpc.newBlockingStub(channel);
+      turnOn(auth);
+      tokenOfRoot = token("root", auth);
+      tokenOfStranger = token("stranger", auth);
+      ordinary =
+          OrdinaryClient.start(
+              new TestClient(
+                  NettyChannelBuilder.forTarget(server.endpoint())
+                      .usePlaintext()
+                      .intercept(
+                          MetadataUtils.newAttachHeadersInterceptor(
+                              headers("token", token("ordinary", auth))))
+                      .build()),
+              "ordinary/",
+              20);
+    }
+
+    private static void turnOn(AuthBlockingStub auth) {
+      for (String name : List.of("root", "ordinary", "stranger")) {
+        var _ =
+            auth.userAdd(
+                AuthUserAddRequest.newBuilder().setName(name).setPassword(PASSWORD).build());
+      }
+      var _ = auth.roleAdd(AuthRoleAddRequest.newBuilder().setName("ordinary").build());
+      var _ = auth.roleGrantPermission(grant("ordinary", "ordinary/", "ordinary0"));
+      for (String name : List.of("root", "ordinary")) {
+        var _ =
+            auth.userGrantRole(
+                AuthUserGrantRoleRequest.newBuilder().setUser(name).setRole(name).build());
+      }
+      var _ = auth.authEnable(AuthEnableRequest.getDefaultInstance());
+    }
+
+    /// Returns a token that stays valid when users change.
+    private String token(String user, AuthBlockingStub auth) {
+      return hasSimpleTokens
+          ? auth.authenticate(
+                  AuthenticateRequest.newBuilder().setName(user).setPassword(PASSWORD).build())
+              .getToken()
+          : signed(bytes(CLAIMS.formatted(user)));
+    }
+
+    /// Sends inputs until the time is over, and returns how many there were.
+    int attack(long seed, long deadlineNanos) {
+      Mutations mutations = new Mutations(seed);
+      SplittableRandom random = new SplittableRandom(seed);
+      int inputs = 0;
+      while (System.nanoTime() < deadlineNanos) {
+        if (random.nextBoolean()) {
+          readAsStranger(mutations, random);
+        } else {
+          changeUsers(mutations, random);
+        }
+        inputs++;
+      }
+      return inputs;
+    }
+
+    /// Reads a key with a malformed token. Even if it is still valid, its user may not do that.
+    private void readAsStranger(Mutations mutations, SplittableRandom random) {
+      String token =
+          hasSimpleTokens || random.nextBoolean()
+              ? printable(mutations.next(bytes(tokenOfStranger)))
+              : signed(mutations.next(bytes(CLAIMS.formatted("stranger"))));
+      Metadata headers =
+          random.nextBoolean()
+              ? headers("token", token)
+              : headers("authorization", "Bearer " + token);
+
+      Status status = call(KVGrpc.SERVICE_NAME + "/Range", headers, READING);
+
+      assertThat(status.isOk()).as("a stranger reads with %s", token).isFalse();
+    }
+
+    /// Sends a malformed request about users. Root is seldom allowed to make it, since there would
+    /// be too many users with malformed names.
+    private void changeUsers(Mutations mutations, SplittableRandom random) {
+      Map.Entry<String, MessageLite> wellFormed = REQUESTS.get(random.nextInt(REQUESTS.size()));
+      ByteString request = mutations.next(wellFormed.getValue().toByteString());
+      Metadata headers = headers("token", random.nextInt(8) == 0 ? tokenOfRoot : tokenOfStranger);
+
+      var _ = call(AuthGrpc.SERVICE_NAME + "/" + wellFormed.getKey(), headers, request);
+    }
+
+    private Status call(String method, Metadata headers, ByteString request) {
+      Channel caller =
+          ClientInterceptors.intercept(channel, MetadataUtils.newAttachHeadersInterceptor(headers));
+      MethodDescriptor<ByteString, ByteString> raw =
+          MethodDescriptor.newBuilder(BYTES, BYTES)
+              .setType(MethodDescriptor.MethodType.UNARY)
+              .setFullMethodName(method)
+              .build();
+      try {
+        var _ = ClientCalls.blockingUnaryCall(caller, raw, CallOptions.DEFAULT, request);
+        return Status.OK;
+      } catch (StatusRuntimeException refusal) {
+        assertThat(refusal.getStatus().getDescription()).isNotEqualTo(CRASHED);
+        return refusal.getStatus();
+      }
+    }
+
+    /// Checks that the member still serves its clients, and that its log has no secrets. Each line
+    /// must be a JSON object, even if it contains the malformed name of a user.
+    void check() throws Exception {
+      ordinary.finish(SLOWEST_CALL);
+      assertThat(server.isAlive()).isTrue();
+      List<String> secrets =
+          Stream.concat(HIDDEN.stream(), Stream.of(tokenOfRoot, tokenOfStranger)).toList();
+      try (Stream<String> lines = Files.lines(server.logFile())) {
+        assertThat(
+                lines.filter(
+                    line ->
+                        !line.startsWith("{")
+                            || !line.endsWith("}")
+                            || line.startsWith("{\"level\":\"error\"")
+                            || secrets.stream().anyMatch(line::contains)))
+            .as("seed %d", SEED)
+            .isEmpty();
+      }
+    }
+
+    @Override
+    public void close() {
+      ordinary.close();
+      channel.shutdownNow();
+      server.close();
+    }
+  }
+
+  /// Signs claims as the member does.
+  private static String signed(ByteString claims) {
+    String text =
+        base64(bytes("{\"alg\":\"HS256\",\"typ\":\"JWT\"}").toByteArray())
+            + "."
+            + base64(claims.toByteArray());
+    try {
+      Mac mac = Mac.getInstance("HmacSHA256");
+      mac.init(new SecretKeySpec(SECRET.getBytes(UTF_8), "HmacSHA256"));
+      return text + "." + base64(mac.doFinal(text.getBytes(UTF_8)));
+    } catch (GeneralSecurityException e) {
+      throw new IllegalStateException("every JDK has this algorithm", e);
+    }
+  }
+
+  private static String base64(byte[] bytes) {
+    return Base64.getUrlEncoder().withoutPadding().encodeToString(bytes);
+  }
+
+  private static Metadata headers(String name, String value) {
+    Metadata headers = new Metadata();
+    headers.put(Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER), value);
+    return headers;
+  }
+
+  /// Replaces the bytes that gRPC does not allow in headers.
+  private static String printable(ByteString bytes) {
+    StringBuilder text = new StringBuilder();
+    for (byte next : bytes.toByteArray()) {
+      text.append((char) (next >= ' ' && next <= '~' ? next : ' ' + (next & 0x3f)));
+    }
+    return text.toString();
+  }
+}

@@ -1,0 +1,284 @@
+package io.kvorum.e2e.badinput;
+
+import static io.kvorum.e2e.Polling.await;
+import static java.nio.charset.StandardCharsets.US_ASCII;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kvorum.e2e.CertificateFiles;
+import io.kvorum.e2e.OperatorWords;
+import io.kvorum.e2e.Ports;
+import io.kvorum.e2e.ServerProcess;
+import io.kvorum.e2e.TestCertificateAuthority;
+import io.netty.pkitesting.X509Bundle;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import javax.net.ssl.KeyManager;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLParameters;
+import javax.net.ssl.SSLSocket;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/// Connects to a member that demands certificates, and makes a mistake. Both sides must learn the
+/// reason: the client from what it reads, and the operator from one line of the log.
+class RejectedConnectionsIT {
+  private static final String NAME = "user.example";
+  private static final Duration PATIENCE = Duration.ofSeconds(30);
+  private static final byte[] REQUEST =
+      "GET /version HTTP/1.1\r\nhost: 127.0.0.1\r\nconnection: close\r\n\r\n".getBytes(US_ASCII);
+  private static final Pattern REJECTED =
+      Pattern.compile(
+          "rejected connection on (client|peer) endpoint.*\"remote-addr\":\"([^\"]+)\"");
+
+  private static final TestCertificateAuthority AUTHORITY =
+      new TestCertificateAuthority("authority");
+  private static final X509Bundle ACCEPTED = AUTHORITY.issue("user", NAME, "127.0.0.1");
+  private static final X509Bundle REVOKED = AUTHORITY.issue("revoked", NAME, "127.0.0.1");
+
+  @TempDir private static Path directory;
+  private static ServerProcess server;
+
+  /// The ports of the member. Each has a listener of its own.
+  enum Listener {
+    GRPC("client"),
+    HTTP("client"),
+    METRICS("client"),
+    PEERS("peer"),
+    WITHOUT_TLS("client");
+
+    final String endpoint;
+    final int port;
+
+    Listener(String endpoint) {
+      this.endpoint = endpoint;
+      try {
+        port = Ports.free();
+      } catch (IOException e) {
+        throw new IllegalStateException(e);
+      }
+    }
+
+    String url(String scheme) {
+      return scheme + "://127.0.0.1:" + port;
+    }
+  }
+
+  @BeforeAll
+  static void start() throws IOException {
+    CertificateFiles own = AUTHORITY.issueTo(directory.resolve("own"), "server", "127.0.0.1");
+    own.setCrl(AUTHORITY.revoke(REVOKED));
+    server =
+        ServerProcess.withTls(
+            directory,
+            own,
+            List.of(Listener.GRPC.url("https"), Listener.WITHOUT_TLS.url("http")),
+            "--client-crl-file=" + own.crl(),
+            "--peer-crl-file=" + own.crl(),
+            "--client-cert-allowed-hostname=" + NAME,
+            "--listen-client-http-urls=" + Listener.HTTP.url("https"),
+            "--listen-peer-urls=" + Listener.PEERS.url("https"),
+            "--listen-metrics-urls="
+                + Listener.METRICS.url("https")
+                + ",http://127.0.0.1:"
+                + Ports.free());
+  }
+
+  @AfterAll
+  static void stop() throws IOException {
+    if (server != null) {
+      server.close();
+      assertThat(rejections().map(found -> found.group(2))).doesNotHaveDuplicates();
+      OperatorWords.assertIn(server.logFile());
+    }
+  }
+
+  /// The lines of the log about rejected connections.
+  private static Stream<MatchResult> rejections() throws IOException {
+    return REJECTED.matcher(Files.readString(server.logFile())).results();
+  }
+
+  /// A connection that must be rejected.
+  ///
+  /// @param client what the client presents; empty if it does not use TLS
+  /// @param host the host whose certificate the client expects
+  /// @param seen a pattern of what the client reads
+  /// @param reason a part of the log line
+  record Mistake(
+      String name,
+      Listener listener,
+      Optional<SSLContext> client,
+      String host,
+      String seen,
+      String reason) {
+    Mistake(String name, Listener listener, SSLContext client, String seen, String reason) {
+      this(name, listener, Optional.of(client), "127.0.0.1", seen, reason);
+    }
+
+    @Override
+    public String toString() {
+      return name + " on " + listener;
+    }
+  }
+
+  static Stream<Mistake> mistakes() throws GeneralSecurityException {
+    SSLContext accepted = presenting(ACCEPTED);
+    return Stream.concat(
+        Stream.of(
+            new Mistake(
+                "TLS",
+                Listener.WITHOUT_TLS,
+                accepted,
+                "Unsupported or unrecognized SSL message",
+                "the client speaks TLS, but this port does not"),
+            new Mistake(
+                "the name of another server",
+                Listener.GRPC,
+                Optional.of(accepted),
+                "other.example",
+                "other.example",
+                "certificate"),
+            new Mistake(
+                "a certificate without the allowed name",
+                Listener.GRPC,
+                presenting(AUTHORITY.issue("user", "other.example")),
+                "bad_certificate",
+                "client certificate authentication failed")),
+        Stream.of(Listener.GRPC, Listener.PEERS).flatMap(RejectedConnectionsIT::onBothSides));
+  }
+
+  private static Stream<Mistake> onBothSides(Listener listener) {
+    // A member does not wait until the other one has read why it closes the connection.
+    String orLost = listener == Listener.PEERS ? "|Connection reset" : "";
+    try {
+      return Stream.of(
+          new Mistake(
+              "plain HTTP",
+              listener,
+              Optional.empty(),
+              "127.0.0.1",
+              "Client sent an HTTP request to an HTTPS server.",
+              "the client speaks plain text, but this port requires TLS"),
+          new Mistake(
+              "an expired certificate",
+              listener,
+              presenting(AUTHORITY.issueExpired("user", NAME)),
+              "certificate_expired" + orLost,
+              "the certificate of CN=user has expired"),
+          // With another name, clients would not present the certificate at all.
+          new Mistake(
+              "an authority that only has the same name",
+              listener,
+              presenting(new TestCertificateAuthority("authority").issue("user", NAME)),
+              "unknown_ca" + orLost,
+              "the certificate of CN=user is not accepted"),
+          // Last, because the next handshake uses the JDK's engine, whose alerts say less.
+          new Mistake(
+              "no certificate",
+              listener,
+              presenting(),
+              "certificate_required" + orLost,
+              "certificate"));
+    } catch (GeneralSecurityException e) {
+      throw new IllegalStateException(e);
+    }
+  }
+
+  /// A client that trusts the server, and presents this certificate if there is one.
+  private static SSLContext presenting(X509Bundle... certificate) throws GeneralSecurityException {
+    SSLContext context = SSLContext.getInstance("TLS");
+    context.init(
+        certificate.length == 0
+            ? new KeyManager[0]
+            : certificate[0].toKeyManagerFactory().getKeyManagers(),
+        ACCEPTED.toTrustManagerFactory().getTrustManagers(),
+        null);
+    return context;
+  }
+
+  @ParameterizedTest
+  @MethodSource("mistakes")
+  void mistake_isExplainedToTheClientAndInTheLog(Mistake mistake) throws Exception {
+    Answer answer = ask(mistake.listener(), mistake.client(), mistake.host());
+
+    assertThat(answer.seen()).containsPattern(mistake.seen());
+    assertThat(awaitRejection(answer))
+        .contains("on " + mistake.listener().endpoint + " endpoint", mistake.reason());
+  }
+
+  @Test
+  void http2WithoutTls_isToldThatThePortNeedsIt() throws IOException {
+    try (RawHttp2 client = RawHttp2.silent(Listener.GRPC.port)) {
+      client.write(RawHttp2.PREFACE);
+
+      assertThat(client.text(PATIENCE))
+          .startsWith("HTTP/1.1 400 ")
+          .contains("Client sent an HTTP request to an HTTPS server.");
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "WITHOUT_TLS")
+  void revokedCertificate_isRefusedByEveryListener(Listener listener) throws Exception {
+    Answer accepted = ask(listener, Optional.of(presenting(ACCEPTED)), "127.0.0.1");
+    Answer refused = ask(listener, Optional.of(presenting(REVOKED)), "127.0.0.1");
+
+    assertThat(accepted.seen()).startsWith("HTTP/1.1 ");
+    assertThat(refused.seen()).containsPattern("Received fatal alert|Connection reset");
+    assertThat(awaitRejection(refused)).contains("revoked");
+  }
+
+  /// What a client has read, or the error that it got.
+  private record Answer(int clientPort, String seen) {}
+
+  private static Answer ask(Listener listener, Optional<SSLContext> client, String host)
+      throws IOException {
+    try (Socket connection = new Socket(InetAddress.getLoopbackAddress(), listener.port)) {
+      connection.setSoTimeout((int) PATIENCE.toMillis());
+      int clientPort = connection.getLocalPort();
+      try (Socket socket =
+          client.isPresent() ? encrypted(connection, client.get(), host) : connection) {
+        socket.getOutputStream().write(REQUEST);
+        return new Answer(clientPort, new String(socket.getInputStream().readAllBytes(), US_ASCII));
+      } catch (IOException e) {
+        return new Answer(clientPort, e.toString());
+      }
+    }
+  }
+
+  private static Socket encrypted(Socket connection, SSLContext client, String host)
+      throws IOException {
+    SSLSocket socket =
+        (SSLSocket)
+            client.getSocketFactory().createSocket(connection, host, connection.getPort(), true);
+    SSLParameters parameters = socket.getSSLParameters();
+    parameters.setEndpointIdentificationAlgorithm("HTTPS");
+    socket.setSSLParameters(parameters);
+    return socket;
+  }
+
+  /// Waits for the line about this connection, and returns it.
+  private static String awaitRejection(Answer answer) throws Exception {
+    String address = "127.0.0.1:" + answer.clientPort();
+    await("a log line about " + answer)
+        .until(() -> rejections().anyMatch(found -> found.group(2).equals(address)));
+    return Files.readAllLines(server.logFile()).stream()
+        .filter(line -> line.contains('"' + address + '"'))
+        .findFirst()
+        .orElseThrow();
+  }
+}

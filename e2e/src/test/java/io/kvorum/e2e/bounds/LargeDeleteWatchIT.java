@@ -1,0 +1,75 @@
+package io.kvorum.e2e.bounds;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.grpc.ManagedChannel;
+import io.kvorum.e2e.ServerProcess;
+import io.kvorum.proto.etcd.DeleteRangeRequest;
+import io.kvorum.proto.etcd.KVGrpc;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Deletes all keys of a prefix at once while clients watch them. The events of a single watcher
+/// would not fit into the server's heap (decision 20).
+class LargeDeleteWatchIT {
+  private static final int READERS = 4;
+  private static final SmallKeys KEYS = new SmallKeys("registry/pods/namespace/", 200_000);
+
+  /// The JVM gives this variable precedence over the options of the command line.
+  private static final Map<String, String> SMALL_HEAP =
+      Map.of("_JAVA_OPTIONS", "-Xmx112m -XX:NewSize=16m -XX:MaxNewSize=24m");
+
+  @TempDir private Path directory;
+
+  @Test
+  void everythingDeleted_watchersReadOrDoNot_eachReaderGetsAllEventsAndAgainAfterARestart()
+      throws Exception {
+    try (ServerProcess server = ServerProcess.kvorum(directory, SMALL_HEAP)) {
+      long revision = deleteWhileWatched(server);
+      server.kill();
+
+      try (ServerProcess restarted = server.restart();
+          EventCounter resumed = EventCounter.since(restarted, KEYS, revision)) {
+        assertThat(resumed.allDeletedAt()).isEqualTo(revision);
+        assertThat(restarted.isAlive()).isTrue();
+      }
+    }
+  }
+
+  /// Deletes all keys while clients watch them, and returns the revision of the delete. Does not
+  /// need the answer to the delete: on a slow machine the request may time out, although it is
+  /// carried out.
+  private static long deleteWhileWatched(ServerProcess server) throws Exception {
+    ManagedChannel channel = server.newChannel();
+    KEYS.load(channel);
+    List<EventCounter> readers = new ArrayList<>();
+    try (EventCounter stuck = EventCounter.thatReadsNothing(server, KEYS)) {
+      for (int i = 0; i < READERS; i++) {
+        readers.add(EventCounter.since(server, KEYS, 0));
+      }
+
+      KVGrpc.newStub(channel)
+          .deleteRange(
+              DeleteRangeRequest.newBuilder()
+                  .setKey(KEYS.from(0, 0).getKey())
+                  .setRangeEnd(KEYS.from(0, 0).getRangeEnd())
+                  .build(),
+              new InFlight(1).next());
+      long revision = readers.getFirst().allDeletedAt();
+
+      for (EventCounter reader : readers) {
+        assertThat(reader.allDeletedAt()).isEqualTo(revision);
+      }
+      assertThat(stuck.isTold()).isFalse();
+      assertThat(server.isAlive()).isTrue();
+      return revision;
+    } finally {
+      readers.forEach(EventCounter::close);
+      channel.shutdownNow();
+    }
+  }
+}

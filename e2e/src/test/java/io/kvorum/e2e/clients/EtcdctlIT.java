@@ -1,0 +1,212 @@
+package io.kvorum.e2e.clients;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.kvorum.e2e.EtcdBinaries;
+import io.kvorum.e2e.ServerKind;
+import io.kvorum.e2e.ServerProcess;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.AfterParameterizedClassInvocation;
+import org.junit.jupiter.params.BeforeParameterizedClassInvocation;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/// Runs the current etcdctl, and `kvorum ctl`, which can replace it, against Kvorum and etcd. All
+/// four combinations must give the same results.
+@ParameterizedClass
+@MethodSource("pairs")
+@SuppressWarnings("NullAway.Init") // `start` sets the fields
+class EtcdctlIT {
+  private static ExternalProgram etcdctl;
+  private static ServerProcess server;
+
+  /// Creates the test for one combination.
+  ///
+  /// @param kind the server that runs as `server`
+  /// @param control the client that runs as `etcdctl`
+  EtcdctlIT(ServerKind kind, ControlProgram control) {}
+
+  static Stream<Arguments> pairs() {
+    return Stream.of(ServerKind.values())
+        .flatMap(
+            server ->
+                Stream.of(ControlProgram.values()).map(control -> Arguments.of(server, control)));
+  }
+
+  @BeforeParameterizedClassInvocation
+  static void start(ServerKind kind, ControlProgram control, @TempDir Path directory)
+      throws Exception {
+    assumeTrue(
+        kind == ServerKind.KVORUM || EtcdBinaries.find("etcd").isPresent(),
+        EtcdBinaries.SKIP_REASON);
+    ExternalProgram program = control.in(directory);
+    server = ServerProcess.start(kind.command(), directory);
+    etcdctl = program.with("ETCDCTL_ENDPOINTS", server.endpoint());
+  }
+
+  @AfterParameterizedClassInvocation
+  static void stop() {
+    if (server != null) {
+      server.close();
+    }
+  }
+
+  @Test
+  void keysWritten_readInManyWays_areThere() throws Exception {
+    assertThat(etcdctl.succeed("put", "fruit/apple", "red")).isEqualTo("OK\n");
+    String first = revision();
+    etcdctl.succeed("put", "fruit/pear", "green");
+    etcdctl.succeed("put", "fruit/apple", "yellow");
+
+    assertThat(etcdctl.succeed("get", "--prefix", "fruit/"))
+        .isEqualTo("fruit/apple\nyellow\nfruit/pear\ngreen\n");
+    assertThat(etcdctl.succeed("get", "--rev=" + first, "fruit/apple"))
+        .isEqualTo("fruit/apple\nred\n");
+    assertThat(etcdctl.succeed("get", "--prefix", "fruit/", "--keys-only", "--limit=1"))
+        .isEqualTo("fruit/apple\n\n");
+    assertThat(etcdctl.succeed("del", "fruit/apple", "--prev-kv"))
+        .isEqualTo("1\nfruit/apple\nyellow\n");
+  }
+
+  @Test
+  void transaction_fromStandardInput_takesItsBranch() throws Exception {
+    etcdctl.succeed("put", "stock", "3");
+
+    ExternalProgram.Outcome outcome =
+        etcdctl.run(
+            "value(\"stock\") = \"3\"\n\nput stock 2\nget stock\n\nput stock 9\n\n",
+            List.of("txn"));
+
+    assertThat(outcome.output()).startsWith("SUCCESS\n").contains("OK").contains("stock\n2");
+  }
+
+  @Test
+  void watch_fromAPastRevision_showsHistoryThenLiveEvents() throws Exception {
+    etcdctl.succeed("put", "w/a", "1");
+    Process watch =
+        etcdctl.startReadable(
+            List.of("watch", "--prefix", "w/", "--rev=" + revision(), "--prev-kv"));
+    try (BufferedReader lines = watch.inputReader(StandardCharsets.UTF_8)) {
+      assertThat(read(lines, 3)).containsExactly("PUT", "w/a", "1");
+      etcdctl.succeed("put", "w/a", "2");
+      etcdctl.succeed("del", "w/a");
+
+      assertThat(read(lines, 5)).containsExactly("PUT", "w/a", "1", "w/a", "2");
+      assertThat(read(lines, 5)).containsExactly("DELETE", "w/a", "2", "w/a", "");
+    } finally {
+      watch.destroyForcibly();
+    }
+  }
+
+  private static List<String> read(BufferedReader lines, int count) throws IOException {
+    List<String> read = new ArrayList<>();
+    while (read.size() < count) {
+      read.add(lines.readLine());
+    }
+    return read;
+  }
+
+  @Test
+  void lease_grantedKeptAliveAndRevoked_takesItsKeysAlong() throws Exception {
+    String granted = etcdctl.succeed("lease", "grant", "300");
+    String id = first("lease ([0-9a-f]{16}) granted with TTL\\(300s\\)", granted);
+    etcdctl.succeed("put", "--lease=" + id, "session", "x");
+
+    assertThat(etcdctl.succeed("lease", "keep-alive", "--once", id))
+        .contains("keepalived with TTL(300)");
+    assertThat(etcdctl.succeed("lease", "timetolive", id, "--keys"))
+        .contains("attached keys([session])");
+    assertThat(etcdctl.succeed("lease", "list")).contains("found 1 leases").contains(id);
+    assertThat(etcdctl.succeed("lease", "revoke", id)).contains("revoked");
+    assertThat(etcdctl.succeed("get", "session")).isEmpty();
+  }
+
+  @Test
+  void compaction_ofOldRevisions_makesThemUnreadable() throws Exception {
+    etcdctl.succeed("put", "k", "1");
+    String first = revision();
+    etcdctl.succeed("put", "k", "2");
+    String second = revision();
+    etcdctl.succeed("put", "k", "3");
+
+    assertThat(etcdctl.succeed("compaction", "--physical", second))
+        .isEqualTo("compacted revision " + second + "\n");
+    assertThat(etcdctl.run("get", "--rev=" + first, "k").output())
+        .contains("etcdserver: mvcc: required revision has been compacted");
+    assertThat(etcdctl.succeed("get", "--rev=" + second, "k")).isEqualTo("k\n2\n");
+  }
+
+  @Test
+  void memberAndEndpointCommands_oneMember_describeIt() throws Exception {
+    assertThat(etcdctl.succeed("member", "list")).contains("started, default, http://127.0.0.1:");
+    assertThat(etcdctl.succeed("endpoint", "status", "-w", "json")).contains("\"leader\"");
+    assertThat(etcdctl.succeed("endpoint", "status")).contains("3.7.").contains("true");
+    assertThat(etcdctl.succeed("endpoint", "health")).contains("is healthy");
+    assertThat(etcdctl.succeed("endpoint", "hashkv")).contains(server.endpoint());
+    assertThat(etcdctl.succeed("alarm", "list")).isEmpty();
+    assertThat(etcdctl.succeed("defrag")).contains("Finished defragmenting");
+  }
+
+  @Test
+  void mirror_ofAPrefix_hasWhatWasThereAndWhatChanges() throws Exception {
+    etcdctl.succeed("put", "original/a", "1");
+    Process mirror =
+        etcdctl.startReadable(
+            List.of("make-mirror", "--prefix=original/", "--dest-prefix=copy/", server.endpoint()));
+    try {
+      awaitCopies("copy/a\n1\n");
+      etcdctl.succeed("put", "original/b", "2");
+      etcdctl.succeed("del", "original/a");
+
+      awaitCopies("copy/b\n2\n");
+    } finally {
+      mirror.destroyForcibly();
+    }
+  }
+
+  private static void awaitCopies(String wanted) throws Exception {
+    long deadlineNanos = System.nanoTime() + TimeUnit.MINUTES.toNanos(2);
+    String copies = "";
+    while (!copies.equals(wanted)) {
+      assertThat(System.nanoTime()).as(copies).isLessThan(deadlineNanos);
+      copies = etcdctl.succeed("get", "--prefix", "copy/");
+    }
+  }
+
+  @Test
+  void endpoint_thatHasNoAddress_isAnErrorInWords() throws Exception {
+    ExternalProgram.Outcome outcome =
+        etcdctl
+            .with("ETCDCTL_ENDPOINTS", "nowhere.invalid:2379")
+            .run("get", "k", "--command-timeout=1s");
+
+    assertThat(outcome.status()).isOne();
+    assertThat(outcome.output())
+        .endsWith("Error: context deadline exceeded\n")
+        .doesNotContain("\tat ");
+  }
+
+  /// The newest revision of the server.
+  private static String revision() throws Exception {
+    return first("\"revision\":([0-9]+)", etcdctl.succeed("get", "none", "-w", "json"));
+  }
+
+  private static String first(String pattern, String text) {
+    Matcher matcher = Pattern.compile(pattern).matcher(text);
+    assertThat(matcher.find()).as("%s in %s", pattern, text).isTrue();
+    return matcher.group(1);
+  }
+}

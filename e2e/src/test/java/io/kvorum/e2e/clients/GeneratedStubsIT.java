@@ -1,0 +1,62 @@
+package io.kvorum.e2e.clients;
+
+import io.kvorum.e2e.ServerProcess;
+import io.kvorum.e2e.TestCertificateAuthority;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Clients in other languages can be generated from `proto/`. They are tried on a server without
+/// TLS, and on one that demands certificates.
+class GeneratedStubsIT {
+  private static final TestCertificateAuthority AUTHORITY =
+      new TestCertificateAuthority("authority");
+
+  @TempDir private static Path servers;
+  private static ServerProcess plain;
+  private static ServerProcess encrypted;
+
+  @TempDir private Path directory;
+
+  @BeforeAll
+  static void start() throws IOException {
+    plain = ServerProcess.kvorum(Files.createDirectory(servers.resolve("plain")));
+    encrypted =
+        ServerProcess.withTls(
+            Files.createDirectory(servers.resolve("encrypted")),
+            AUTHORITY.issueTo(servers.resolve("certificates"), "server", "127.0.0.1"),
+            List.of());
+  }
+
+  @AfterAll
+  static void stop() {
+    if (plain != null) {
+      plain.close();
+    }
+    if (encrypted != null) {
+      encrypted.close();
+    }
+  }
+
+  @BeforeEach
+  void issueCertificate() throws IOException {
+    var _ = AUTHORITY.issueTo(directory.resolve("user"), "user");
+  }
+
+  @Test
+  void pythonStubs_generatedFromOurFiles_driveTheServers() throws Exception {
+    new GeneratedStubs(directory)
+        .tryFromPython(plain.endpoint(), "https://" + encrypted.endpoint());
+  }
+
+  @Test
+  void goStubs_generatedFromOurFiles_driveTheServers() throws Exception {
+    new GeneratedStubs(directory).tryFromGo(plain.endpoint(), "https://" + encrypted.endpoint());
+  }
+}

@@ -1,0 +1,163 @@
+package io.kvorum.e2e.clients;
+
+import static io.kvorum.e2e.Polling.await;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kvorum.client.Client;
+import io.kvorum.e2e.Directories;
+import io.kvorum.e2e.Ports;
+import io.kvorum.e2e.ServerKind;
+import io.kvorum.e2e.ServerProcess;
+import io.kvorum.proto.etcd.Member;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Predicate;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Adds members with `--join`, and removes them with `kvorum leave`.
+class JoinIT {
+  private static final Duration PATIENCE = Duration.ofMinutes(2);
+
+  @TempDir Path directory;
+  private final List<ServerProcess> servers = new ArrayList<>();
+
+  @AfterEach
+  void stop() {
+    servers.forEach(ServerProcess::close);
+  }
+
+  /// Starts a member, and does not wait until it is healthy.
+  private ServerProcess start(String name, String... flags) throws IOException {
+    return start(name, Map.of(), flags);
+  }
+
+  private ServerProcess start(String name, Map<String, String> variables, String... flags)
+      throws IOException {
+    Path home = Files.createDirectories(directory.resolve(name));
+    int port = Ports.free();
+    String client = "http://127.0.0.1:" + port;
+    String peer = "http://127.0.0.1:" + Ports.free();
+    List<String> all =
+        new ArrayList<>(
+            List.of(
+                "--name=" + name,
+                "--data-dir=" + home.resolve("data"),
+                "--listen-client-urls=" + client,
+                "--advertise-client-urls=" + client,
+                "--listen-peer-urls=" + peer,
+                "--initial-advertise-peer-urls=" + peer));
+    all.addAll(List.of(flags));
+    ServerProcess server = ServerProcess.spawn(ServerKind.KVORUM, home, variables, port, all);
+    servers.add(server);
+    return server;
+  }
+
+  private static void awaitMembers(ServerProcess server, Predicate<List<Member>> wanted)
+      throws InterruptedException {
+    try (Client client = Client.of(server.endpoint())) {
+      awaitMembers(client, wanted);
+    }
+  }
+
+  private static void awaitMembers(Client client, Predicate<List<Member>> wanted) {
+    await("the membership").until(() -> client.members().list().join().getMembersList(), wanted);
+  }
+
+  private static Predicate<List<Member>> voters(int count) {
+    return members ->
+        members.size() == count
+            && members.stream().noneMatch(Member::getIsLearner)
+            && members.stream().noneMatch(member -> member.getName().isEmpty());
+  }
+
+  @Test
+  void twoJoinAtOnce_oneIsKilledOnItsWay_bothVote_andLeaveInOrder() throws Exception {
+    ServerProcess first = start("n0");
+    first.awaitHealthy();
+    ServerProcess second = start("n1", "--join=" + first.endpoint());
+    ServerProcess third = start("n2", "--join=http://" + first.endpoint());
+    awaitMembers(first, members -> members.size() > 1);
+    third.kill();
+    servers.add(third.restart());
+    awaitMembers(first, voters(3));
+
+    second.kill();
+    ServerProcess restarted = second.restart();
+    servers.add(restarted);
+    awaitMembers(restarted, voters(3));
+    try (Client client = Client.of(restarted.endpoint())) {
+      client.kv().put("key", "value").join();
+    }
+
+    ExternalProgram control = ExternalProgram.kvorumCtl(directory);
+    assertThat(control.succeed("leave", "--endpoints=" + first.endpoint()))
+        .matches("Member [0-9a-f]+ has left cluster [0-9a-f]+\n");
+    assertThat(first.awaitExit(PATIENCE)).isZero();
+    awaitMembers(restarted, voters(2));
+    try (Client client = Client.of(restarted.endpoint())) {
+      assertThat(client.kv().get("key").join().getCount()).isOne();
+    }
+  }
+
+  @Test
+  void clusterWithUsers_joinedAndLeftByRoot_hasAnotherVoterMeanwhile() throws Exception {
+    ServerProcess first = start("n0");
+    first.awaitHealthy();
+    try (Client root =
+        Client.builder(first.endpoint())
+            .credentials("root", "secret")
+            .sendSecretsUnencrypted()
+            .build()) {
+      var _ = root.auth().addUser("root", "secret").join();
+      var _ = root.auth().grantRole("root", "root").join();
+      var _ = root.auth().enable().join();
+
+      ServerProcess second =
+          start(
+              "n1",
+              Map.of("ETCD_JOIN_USER", "root", "ETCD_JOIN_PASSWORD", "secret"),
+              "--join=" + first.endpoint());
+      awaitMembers(root, voters(2));
+
+      var _ =
+          ExternalProgram.kvorumCtl(directory)
+              .succeed("leave", "--endpoints=" + second.endpoint(), "--user=root:secret");
+      assertThat(second.awaitExit(PATIENCE)).isZero();
+      awaitMembers(root, voters(1));
+    }
+  }
+
+  @Test
+  void learnerThatLostItsData_startedAgain_comesInAnew() throws Exception {
+    ServerProcess first = start("n0");
+    first.awaitHealthy();
+    String peerUrl = "http://127.0.0.1:" + Ports.free();
+    String[] place = {"--listen-peer-urls=" + peerUrl, "--initial-advertise-peer-urls=" + peerUrl};
+    try (Client client = Client.of(first.endpoint())) {
+      String founderUrl = client.members().list().join().getMembers(0).getPeerURLs(0);
+      var _ = client.members().addLearner(List.of(peerUrl)).join();
+      String cluster = "n0=" + founderUrl + ",n1=" + peerUrl;
+      ServerProcess learner =
+          start(
+              "n1",
+              place[0],
+              place[1],
+              "--initial-cluster=" + cluster,
+              "--initial-cluster-state=existing");
+      awaitMembers(first, members -> members.stream().noneMatch(m -> m.getName().isEmpty()));
+      learner.kill();
+    }
+    Directories.delete(directory.resolve("n1").resolve("data"));
+
+    ServerProcess _ = start("n1", place[0], place[1], "--join=" + first.endpoint());
+
+    awaitMembers(first, voters(2));
+  }
+}

@@ -1,0 +1,143 @@
+package io.kvorum.e2e.clients;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowableOfType;
+
+import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.StatusRuntimeException;
+import io.grpc.stub.MetadataUtils;
+import io.kvorum.e2e.ServerProcess;
+import io.kvorum.proto.etcd.AuthEnableRequest;
+import io.kvorum.proto.etcd.AuthGrpc;
+import io.kvorum.proto.etcd.AuthGrpc.AuthBlockingStub;
+import io.kvorum.proto.etcd.AuthUserAddRequest;
+import io.kvorum.proto.etcd.AuthUserChangePasswordRequest;
+import io.kvorum.proto.etcd.AuthUserGetRequest;
+import io.kvorum.proto.etcd.AuthUserGrantRoleRequest;
+import io.kvorum.proto.etcd.AuthenticateRequest;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Whoever reads the log or the data directory of a member must not find what would let him in.
+/// etcd 20941: tokens were logged.
+class KeptSecretsIT {
+  private static final String PASSWORD = "correct-horse-battery-staple";
+  private static final String NEXT_PASSWORD = "next-horse-battery-staple";
+  private static final String MISTYPED_PASSWORD = "correct-house-battery-staple";
+  private static final String KEY_FOR_TOKENS = "the secret with which all tokens are signed";
+
+  /// How the hashes of passwords begin, and how they do in Base64.
+  private static final String HASH = "$2a$";
+
+  private static final String ENCODED_HASH = "JDJhJD";
+
+  @TempDir private Path directory;
+  private Path home;
+  private ExternalProgram grep;
+
+  @BeforeEach
+  void prepare() throws IOException {
+    home = Files.createDirectory(directory.resolve("member"));
+    grep = ExternalProgram.required("grep", "install grep", directory);
+  }
+
+  @Test
+  void passwordsAndSimpleTokens_usedInEveryWay_areNeitherLoggedNorStored() throws Exception {
+    String token = useAndStop("simple");
+
+    assertNowhere(token, token.substring(0, token.indexOf('.')));
+  }
+
+  @Test
+  void passwordsAndSignedTokens_usedInEveryWay_areNeitherLoggedNorStored() throws Exception {
+    Path key = Files.writeString(directory.resolve("key"), KEY_FOR_TOKENS);
+
+    String token = useAndStop("jwt,sign-method=HS256,priv-key=" + key);
+
+    assertNowhere(KEY_FOR_TOKENS, token, token.substring(token.lastIndexOf('.') + 1));
+  }
+
+  /// Starts a member that logs everything that it can log, among them each request and each command
+  /// as if they were slow. Logs in rightly and wrongly, and returns the token.
+  private String useAndStop(String tokens) throws IOException {
+    try (ServerProcess server =
+        ServerProcess.kvorum(
+            home,
+            "--log-level=debug",
+            "--warning-apply-duration=1ns",
+            "--warning-unary-request-duration=1ns",
+            "--bcrypt-cost=4",
+            "--auth-token=" + tokens)) {
+      ManagedChannel channel = server.newChannel();
+      try {
+        return use(AuthGrpc.newBlockingStub(channel));
+      } finally {
+        channel.shutdownNow();
+        int _ = server.terminate();
+      }
+    }
+  }
+
+  private static String use(AuthBlockingStub auth) {
+    var _ =
+        auth.userAdd(AuthUserAddRequest.newBuilder().setName("root").setPassword(PASSWORD).build());
+    var _ =
+        auth.userGrantRole(
+            AuthUserGrantRoleRequest.newBuilder().setUser("root").setRole("root").build());
+    var _ = auth.authEnable(AuthEnableRequest.getDefaultInstance());
+    assertRefused(() -> auth.authenticate(login(MISTYPED_PASSWORD)));
+    String token = auth.authenticate(login(PASSWORD)).getToken();
+    AuthUserGetRequest self = AuthUserGetRequest.newBuilder().setName("root").build();
+    assertThat(with("token", token, auth).userGet(self).getRolesList()).containsExactly("root");
+    assertRefused(() -> with("token", token + "0", auth).userGet(self));
+    assertRefused(() -> with("authorization", "Bearer " + token + ".x", auth).userGet(self));
+    var _ =
+        with("authorization", "Bearer " + token, auth)
+            .userChangePassword(
+                AuthUserChangePasswordRequest.newBuilder()
+                    .setName("root")
+                    .setPassword(NEXT_PASSWORD)
+                    .build());
+    assertRefused(() -> auth.authenticate(login(PASSWORD)));
+    return token;
+  }
+
+  private static AuthenticateRequest login(String password) {
+    return AuthenticateRequest.newBuilder().setName("root").setPassword(password).build();
+  }
+
+  private static AuthBlockingStub with(String header, String value, AuthBlockingStub auth) {
+    Metadata headers = new Metadata();
+    headers.put(Metadata.Key.of(header, Metadata.ASCII_STRING_MARSHALLER), value);
+    return auth.withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers));
+  }
+
+  private static void assertRefused(Runnable call) {
+    assertThat(catchThrowableOfType(StatusRuntimeException.class, call::run)).isNotNull();
+  }
+
+  private void assertNowhere(String... secrets) throws Exception {
+    String log = Files.readString(home.resolve("server.log"));
+    assertThat(log)
+        .contains("a login was refused", "request stats", "apply request took too long")
+        .doesNotContain(HASH, ENCODED_HASH);
+    assertThat(filesWith(ENCODED_HASH)).as("files with hashes, so the search works").isNotEmpty();
+    for (String secret : List.of(PASSWORD, NEXT_PASSWORD, MISTYPED_PASSWORD)) {
+      assertThat(filesWith(secret)).as(secret).isEmpty();
+    }
+    for (String secret : secrets) {
+      assertThat(filesWith(secret)).as(secret).isEmpty();
+    }
+  }
+
+  /// Returns the files of the member that contain a text.
+  private List<String> filesWith(String text) throws Exception {
+    return grep.run("-rlaF", "-e", text, home.toString()).output().lines().toList();
+  }
+}

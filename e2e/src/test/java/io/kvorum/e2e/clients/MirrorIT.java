@@ -1,0 +1,385 @@
+package io.kvorum.e2e.clients;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kvorum.client.Client;
+import io.kvorum.client.ClientException;
+import io.kvorum.client.Get;
+import io.kvorum.client.Put;
+import io.kvorum.client.WatchListener;
+import io.kvorum.client.WatchSpec;
+import io.kvorum.e2e.CertificateFiles;
+import io.kvorum.e2e.EtcdBinaries;
+import io.kvorum.e2e.Ports;
+import io.kvorum.e2e.ServerKind;
+import io.kvorum.e2e.ServerProcess;
+import io.kvorum.e2e.TestCertificateAuthority;
+import io.kvorum.e2e.proxy.TcpProxy;
+import io.kvorum.proto.etcd.LeaseStatus;
+import io.kvorum.proto.mvcc.Event;
+import io.kvorum.proto.mvcc.KeyValue;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Copies a running etcd to Kvorum with `kvorum mirror`. If there is no current etcd, the source is
+/// another Kvorum.
+class MirrorIT {
+  private static final Duration PATIENCE = Duration.ofMinutes(4);
+
+  @TempDir private Path directory;
+  private ServerProcess source;
+  private ServerProcess copy;
+  private Client atSource;
+  private Client atCopy;
+
+  @BeforeEach
+  void start() throws IOException {
+    ServerKind kind = EtcdBinaries.find("etcd").isPresent() ? ServerKind.ETCD : ServerKind.KVORUM;
+    source =
+        ServerProcess.start(kind.command(), Files.createDirectory(directory.resolve("source")));
+    copy = ServerProcess.kvorum(Files.createDirectory(directory.resolve("copy")));
+    atSource = Client.of(source.endpoint());
+    atCopy = Client.of(copy.endpoint());
+  }
+
+  @AfterEach
+  void stop() {
+    atSource.close();
+    atCopy.close();
+    source.close();
+    copy.close();
+  }
+
+  private static TcpProxy before(ServerProcess server) throws IOException {
+    return TcpProxy.to(
+        new InetSocketAddress(InetAddress.getLoopbackAddress(), server.clientPort()));
+  }
+
+  @Test
+  void sourceUnderLoad_withBreaksAndRestartsOfEverything_isCopiedWithoutLossOrRepetition()
+      throws Exception {
+    try (TcpProxy toSource = before(source);
+        TcpProxy toCopy = before(copy);
+        MirroredLoad load = MirroredLoad.start(source.endpoint())) {
+      String[] flags = {
+        "--from=127.0.0.1:" + toSource.port(), "--endpoints=127.0.0.1:" + toCopy.port()
+      };
+      MirrorProcess first = MirrorProcess.start(directory, flags).awaitFollowing();
+      load.beginHistory();
+
+      load.awaitMore(3000);
+      toSource.reset();
+      load.awaitMore(3000);
+      toCopy.reset();
+      load.awaitMore(3000);
+      first.close();
+      load.awaitMore(1000);
+      MirrorProcess second = MirrorProcess.start(directory, flags);
+      load.awaitMore(5000);
+      second.awaitFollowing(); // a mirror that has never reached its destination gives up
+      copy.kill();
+      copy = copy.restart();
+      load.awaitMore(3000);
+      toSource.refuse();
+      toSource.reset();
+      load.awaitMore(2000);
+      toSource.heal();
+      load.awaitMore(3000);
+      load.end();
+      MirrorProcess.Equality equality = second.stop();
+
+      assertThat(pairs(atCopy, equality.revision()))
+          .isEqualTo(pairs(atSource, equality.sourceRevision()))
+          .hasSizeGreaterThan(1000);
+      assertThat(history(atCopy)).isEqualTo(history(atSource)).hasSizeGreaterThan(100);
+      for (long lease : load.keptLeases()) {
+        assertThat(atCopy.lease().timeToLive(lease).join().getTTL()).isPositive();
+      }
+    }
+  }
+
+  /// Returns the values and leases of all keys except for the mirror's own.
+  private static Map<String, String> pairs(Client client, long revision) {
+    Map<String, String> pairs = new TreeMap<>();
+    Get all = Get.prefix("").revision(revision);
+    for (KeyValue pair : client.kv().get(all).join().getKvsList()) {
+      String key = pair.getKey().toStringUtf8();
+      if (!key.startsWith("kvorum/mirror/")) {
+        pairs.put(key, pair.getValue().toStringUtf8() + " " + Long.toHexString(pair.getLease()));
+      }
+    }
+    return pairs;
+  }
+
+  /// Returns all changes of each key that was written while a mirror followed the source.
+  private static Map<String, List<String>> history(Client client) throws Exception {
+    Map<String, List<String>> changes = new TreeMap<>();
+    CompletableFuture<Void> complete = new CompletableFuture<>();
+    WatchListener listener =
+        new WatchListener() {
+          @Override
+          public void onEvents(List<Event> events) {
+            for (Event event : events) {
+              KeyValue pair = event.getKv();
+              changes
+                  .computeIfAbsent(pair.getKey().toStringUtf8(), _ -> new ArrayList<>())
+                  .add(event.getType() + " " + pair.getValue().toStringUtf8());
+              if (pair.getKey().toStringUtf8().equals(MirroredLoad.LAST_KEY)) {
+                complete.complete(null);
+              }
+            }
+          }
+
+          @Override
+          public void onError(ClientException reason) {
+            complete.completeExceptionally(reason);
+          }
+        };
+    try (var _ = client.watch().watch(WatchSpec.prefix(MirroredLoad.NEW_KEYS).from(1), listener)) {
+      complete.get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
+    }
+    return changes;
+  }
+
+  @Test
+  void keysOfOthers_atTheDestination_areOnlyReplacedIfTheUserSaysSo() throws Exception {
+    var _ = atSource.kv().put("a", "1").join();
+    var _ = atCopy.kv().put("b", "2").join();
+    String[] flags = {"--from=" + source.endpoint(), "--endpoints=" + copy.endpoint()};
+
+    assertThat(MirrorProcess.start(directory, flags).refusal())
+        .contains("the key b is here already");
+    assertThat(keys(atCopy)).containsExactly("b");
+
+    MirrorProcess replacing = MirrorProcess.start(directory, flags[0], flags[1], "--overwrite");
+    MirrorProcess.Equality replaced = replacing.awaitFollowing().stop();
+    assertThat(keys(atCopy)).containsExactly("a");
+
+    var _ = atCopy.kv().put("c", "3").join();
+    assertThat(MirrorProcess.start(directory, flags).refusal())
+        .contains("the key c was written here after the mirror had ended");
+
+    // Without the progress, this is like a cluster that was restored from a snapshot of the source.
+    var _ = atCopy.kv().delete("kvorum/mirror/").join();
+    var _ = atSource.kv().put("d", "4").join();
+    String restored = "--from-revision=" + replaced.sourceRevision();
+    assertThat(MirrorProcess.start(directory, flags[0], flags[1], restored).refusal())
+        .contains("the key c is not here as it was at the source");
+    var _ = atCopy.kv().delete("c").join();
+    var _ = MirrorProcess.start(directory, flags[0], flags[1], restored).awaitFollowing().stop();
+    assertThat(keys(atCopy)).containsExactly("a", "d");
+  }
+
+  @Test
+  void backupOfTheSource_restoredAndThenFollowed_keepsTheWholeHistory() throws Exception {
+    var _ = atSource.kv().put(MirroredLoad.NEW_KEYS + "a", "1").join();
+    long saved =
+        atSource.kv().put(MirroredLoad.NEW_KEYS + "a", "2").join().getHeader().getRevision();
+    restoreCopyFromSource();
+    var _ = atSource.kv().delete(MirroredLoad.NEW_KEYS + "a").join();
+    var _ = atSource.kv().put(MirroredLoad.NEW_KEYS + "a", "3").join();
+
+    MirrorProcess mirror =
+        MirrorProcess.start(
+                directory,
+                "--from=" + source.endpoint(),
+                "--endpoints=" + copy.endpoint(),
+                "--from-revision=" + saved)
+            .awaitFollowing();
+    var _ = atSource.kv().put(MirroredLoad.LAST_KEY, "").join();
+    var _ = mirror.stop();
+
+    assertThat(history(atCopy).get(MirroredLoad.NEW_KEYS + "a"))
+        .containsExactly("PUT 1", "PUT 2", "DELETE ", "PUT 3");
+    assertThat(pairs(atCopy, saved - 1)).isEqualTo(pairs(atSource, saved - 1));
+  }
+
+  private void restoreCopyFromSource() throws Exception {
+    Path file = directory.resolve("backup.db");
+    var _ =
+        ExternalProgram.kvorumCtl(directory)
+            .succeed("--endpoints=" + source.endpoint(), "snapshot", "save", file.toString());
+    Path restored = Files.createDirectory(directory.resolve("restored"));
+    List<String> restore = ServerKind.restore();
+    restore.addAll(List.of(file.toString(), "--data-dir=" + restored.resolve("default.etcd")));
+    assertThat(new ProcessBuilder(restore).inheritIO().start().waitFor()).isZero();
+    atCopy.close();
+    copy.close();
+    copy = ServerProcess.kvorum(restored);
+    atCopy = Client.of(copy.endpoint());
+  }
+
+  @Test
+  void sourceWithTlsAndUsers_mirroredByAUserWhoOnlyReadsThePrefix_isCopied() throws Exception {
+    CertificateFiles files =
+        new TestCertificateAuthority("source")
+            .issueTo(directory.resolve("certificates"), "n1", "127.0.0.1");
+    String plain = "http://127.0.0.1:" + Ports.free();
+    Path own = Files.createDirectory(directory.resolve("secured"));
+    try (ServerProcess secured =
+            ServerProcess.withTls(own, files, List.of(plain), "--bcrypt-cost=4");
+        Client writer =
+            Client.builder(plain).credentials("root", "secret").sendSecretsUnencrypted().build()) {
+      ExternalProgram ctl = ExternalProgram.kvorumCtl(directory).with("ETCDCTL_ENDPOINTS", plain);
+      for (String command :
+          List.of(
+              "user add root:secret",
+              "user add bob:builder",
+              "role add reader",
+              "role grant-permission reader read team/ --prefix",
+              "user grant-role bob reader",
+              "auth enable")) {
+        var _ = ctl.succeed(command.split(" "));
+      }
+      var _ = writer.kv().put("team/before", "1").join();
+
+      MirrorProcess mirror =
+          MirrorProcess.start(
+                  directory,
+                  "--from=https://" + secured.endpoint(),
+                  "--from-cacert=" + files.trustedCas(),
+                  "--from-cert=" + files.certificate(),
+                  "--from-key=" + files.key(),
+                  "--from-user=bob:builder",
+                  "--prefix=team/",
+                  "--endpoints=" + copy.endpoint())
+              .awaitFollowing();
+      long lease = writer.lease().grant(Duration.ofMinutes(30)).join().getID();
+      var _ = writer.kv().put(Put.of("team/after", "2").lease(lease)).join();
+      var _ = writer.kv().put("secret", "3").join();
+      var _ = mirror.stop();
+
+      assertThat(pairs(atCopy, 0))
+          .isEqualTo(Map.of("team/before", "1 0", "team/after", "2 " + Long.toHexString(lease)));
+    }
+  }
+
+  @Test
+  void sourceRestoredFromAnOlderBackup_whileMirrored_isComparedAgain() throws Exception {
+    var _ = atSource.kv().put("saved", "1").join();
+    backUpSource();
+    try (Client client = Client.of(source.endpoint())) {
+      for (int i = 0; i < 3; i++) {
+        var _ = client.kv().put("lost" + i, "1").join();
+      }
+    }
+    try (MirrorProcess mirror =
+        MirrorProcess.start(
+            directory, "--from=" + source.endpoint(), "--endpoints=" + copy.endpoint())) {
+      var _ = mirror.awaitFollowing();
+
+      restoreSource();
+      var _ = mirror.awaitLine("the source went back").awaitLine("equal at revision 2 ");
+      try (Client client = Client.of(source.endpoint())) {
+        var _ = client.kv().put("new", "2").join();
+      }
+
+      assertThat(mirror.stop().sourceRevision()).isEqualTo(3);
+      assertThat(keys(atCopy)).containsExactly("new", "saved");
+    }
+  }
+
+  @Test
+  void restoredSource_pastItsOldRevisionWhenTheMirrorReconnects_isComparedAgain() throws Exception {
+    var _ = atSource.kv().put("saved", "1").join();
+    backUpSource();
+    try (Client client = Client.of(source.endpoint())) {
+      var _ = client.kv().put("lost", "1").join();
+    }
+    try (TcpProxy toSource = before(source);
+        MirrorProcess mirror =
+            MirrorProcess.start(
+                directory,
+                "--from=127.0.0.1:" + toSource.port(),
+                "--endpoints=" + copy.endpoint())) {
+      var _ = mirror.awaitFollowing();
+
+      toSource.refuse();
+      restoreSource();
+      try (Client client = Client.of(source.endpoint())) {
+        var _ = client.kv().put("missed", "2").join();
+        var _ = client.kv().put("new", "2").join();
+      }
+      toSource.heal();
+
+      long deadlineNanos = System.nanoTime() + PATIENCE.toNanos();
+      while (mirror.lines().stream().filter(line -> line.startsWith("equal at ")).count() < 2) {
+        assertThat(System.nanoTime()).as("%s", mirror.lines()).isLessThan(deadlineNanos);
+        TimeUnit.MILLISECONDS.sleep(20);
+      }
+      assertThat(mirror.stop().sourceRevision()).isEqualTo(4);
+      assertThat(keys(atCopy)).containsExactly("missed", "new", "saved");
+    }
+  }
+
+  private void backUpSource() throws Exception {
+    Path data = directory.resolve("source/default.etcd");
+    Path older = directory.resolve("older");
+    source.kill();
+    try (Stream<Path> paths = Files.walk(data)) {
+      for (Path path : paths.toList()) {
+        Files.copy(path, older.resolve(data.relativize(path)));
+      }
+    }
+    source = source.restart();
+  }
+
+  private void restoreSource() throws Exception {
+    Path data = directory.resolve("source/default.etcd");
+    source.kill();
+    Files.move(data, directory.resolve("newer"));
+    Files.move(directory.resolve("older"), data);
+    source = source.restart();
+  }
+
+  @Test
+  void copyThatDiffers_mirrorStopped_claimsNoEquality() throws Exception {
+    var _ = atSource.kv().put("a", "1").join();
+    try (MirrorProcess mirror =
+        MirrorProcess.start(
+            directory, "--from=" + source.endpoint(), "--endpoints=" + copy.endpoint())) {
+      var _ = mirror.awaitFollowing();
+      var _ = atCopy.kv().put("a", "2").join();
+
+      mirror.terminate();
+
+      assertThat(mirror.refusal()).contains("the key a differs");
+      assertThat(pairs(atCopy, 0)).isEqualTo(Map.of("a", "2 0"));
+    }
+  }
+
+  @Test
+  void mirrorOfItself_isRefused() throws Exception {
+    String[] flags = {"--from=" + copy.endpoint(), "--endpoints=" + copy.endpoint()};
+
+    assertThat(MirrorProcess.start(directory, flags).refusal())
+        .contains("--from names this cluster");
+  }
+
+  private static Set<String> keys(Client client) {
+    return pairs(client, 0).keySet();
+  }
+
+  static Set<Long> leases(Client client) {
+    return client.lease().list().join().getLeasesList().stream()
+        .map(LeaseStatus::getID)
+        .collect(Collectors.toSet());
+  }
+}

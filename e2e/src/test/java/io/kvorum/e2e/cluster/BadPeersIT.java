@@ -1,0 +1,344 @@
+package io.kvorum.e2e.cluster;
+
+import static io.kvorum.e2e.cluster.Cluster.initialClusterFlag;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import io.kvorum.client.Client;
+import io.kvorum.e2e.Directories;
+import io.kvorum.e2e.OperatorWords;
+import io.kvorum.e2e.Polling;
+import io.kvorum.proto.etcd.StatusResponse;
+import io.kvorum.raft.proto.Handshake;
+import io.kvorum.raft.proto.HandshakeReply;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Connects to the peer ports of a running cluster in ways that must be refused. The logs must give
+/// the reason, and the cluster must keep its leader and its term.
+class BadPeersIT {
+  private static final Duration PATIENCE = Duration.ofMinutes(2);
+  private static final int HUGE_BYTES = 100 << 20;
+  private static final String NEITHER = "neither a handshake nor an HTTP request";
+
+  @TempDir private static Path directory;
+  private static Cluster cluster;
+
+  private List<StatusResponse> before;
+
+  @BeforeAll
+  static void start() throws IOException {
+    cluster = Cluster.start(directory, "--strict-reconfig-check=false");
+  }
+
+  @AfterAll
+  static void stop() throws IOException {
+    cluster.close();
+    for (ClusterMember member : cluster.members()) {
+      OperatorWords.assertIn(member.logFile());
+    }
+  }
+
+  @BeforeEach
+  void noteLeaders() {
+    before = cluster.members().stream().map(ClusterMember::status).toList();
+  }
+
+  @AfterEach
+  void nothingHasChanged() {
+    for (int i = 0; i < before.size(); i++) {
+      ClusterMember member = cluster.member(i);
+      try (Client client = Client.of(member.endpoint())) {
+        client.kv().put("key", "at " + i).join();
+        assertThat(client.kv().get("key").join().getKvs(0).getValue().toStringUtf8())
+            .isEqualTo("at " + i);
+      }
+      StatusResponse after = member.status();
+      assertThat(after.getRaftTerm()).isEqualTo(before.get(i).getRaftTerm());
+      assertThat(after.getLeader()).isEqualTo(before.get(i).getLeader());
+    }
+  }
+
+  @Test
+  void memberOfAnotherCluster_isToldSo_andNeverReady() throws Exception {
+    Log ours = Log.of(cluster.member(0));
+
+    try (ClusterMember stranger = cluster.newMember("stranger")) {
+      stranger.start(
+          initialClusterFlag(List.of(stranger, cluster.member(0))),
+          "--initial-cluster-token=another");
+      ours.await("refused peer connection", "wrong cluster");
+      Log.of(stranger).fromStart().await("cannot connect to peer", "it belongs to the cluster");
+      assertThat(stranger.isRunning()).isTrue();
+      assertThat(stranger.logFile()).content().doesNotContain("ready to serve client requests");
+    }
+  }
+
+  @Test
+  void unknownProtocolVersion_isRefusedWithAVerdict() throws Exception {
+    Log log = Log.of(cluster.member(0));
+    try (RawPeer peer = RawPeer.dial(cluster.member(0))) {
+      HandshakeReply reply = peer.greet(handshake().setProtocolVersion(0).build());
+
+      assertThat(reply.getVerdict()).isEqualTo(HandshakeReply.Verdict.UNSUPPORTED_VERSION);
+      peer.awaitClosed();
+    }
+    log.await("refused peer connection", "unsupported version");
+  }
+
+  @Test
+  void knownMemberWithAnotherStore_isRefusedWithAVerdict() throws Exception {
+    Log log = Log.of(cluster.member(0));
+    long known = cluster.member(1).id();
+    try (RawPeer peer = RawPeer.dial(cluster.member(0))) {
+      HandshakeReply reply = peer.greet(handshake().setMemberId(known).build());
+
+      assertThat(reply.getVerdict()).isEqualTo(HandshakeReply.Verdict.STORE_REPLACED);
+      peer.awaitClosed();
+    }
+    log.await("refused peer connection", "store replaced");
+  }
+
+  @Test
+  void garbage_isRefused() throws Exception {
+    byte[] noise = new byte[4096];
+    new SplittableRandom(17).nextBytes(noise);
+    noise[0] = 'X';
+
+    assertRefused(NEITHER, peer -> peer.write(noise));
+    assertRefused(NEITHER, peer -> peer.write("SSH-2.0-x\r\n".getBytes(StandardCharsets.UTF_8)));
+    assertRefused("no handshake", peer -> peer.frame(noise, 512));
+    assertRefused("no handshake", peer -> peer.frame(new byte[1], 1));
+  }
+
+  @Test
+  void frameOfHundredMegabytes_isRefusedBeforeItIsRead() throws Exception {
+    String tooLong = "a frame of " + HUGE_BYTES + " bytes";
+
+    assertRefused(NEITHER, peer -> peer.length(HUGE_BYTES));
+    assertRefused(
+        tooLong,
+        peer -> {
+          assertThat(peer.greet(handshake().build()).getVerdict())
+              .isEqualTo(HandshakeReply.Verdict.ACCEPTED);
+          peer.length(HUGE_BYTES);
+        });
+  }
+
+  @Test
+  void copyOfARunningMembersData_doesNotStart() throws Exception {
+    for (ClusterMember original : List.of(cluster.leader(), cluster.followers().getFirst())) {
+      ClusterMember copy = cluster.newMember("copy-of-" + original.name());
+      Directories.copy(original.dataDirectory(), copy.dataDirectory());
+
+      copy.start(initialClusterFlag(cluster.members()));
+
+      assertRefusedStart(copy, "is running already at " + original.peerUrl());
+    }
+  }
+
+  @Test
+  void wipedMember_isNotTakenForItself() throws Exception {
+    ClusterMember member = cluster.followers().getFirst();
+    member.kill();
+    try {
+      for (String state : List.of("new", "existing")) {
+        ClusterMember wiped = cluster.newMember("wiped-" + state);
+        wiped.start(
+            "--name=" + member.name(),
+            "--listen-peer-urls=" + member.peerUrl(),
+            "--initial-advertise-peer-urls=" + member.peerUrl(),
+            initialClusterFlag(cluster.members()),
+            "--initial-cluster-state=" + state);
+        assertRefusedStart(wiped, "has already been bootstrapped");
+      }
+    } finally {
+      member.restart();
+    }
+  }
+
+  @Test
+  void removedMember_comingBack_isToldSo_andEnds() throws Exception {
+    ClusterMember leader = cluster.leader();
+    try (ClusterMember learner = cluster.addLearner("n9")) {
+      learner.start();
+      learner.awaitHealthy();
+      learner.kill();
+      cluster.removeMember(learner);
+      Log ours = Log.of(leader);
+
+      learner.start();
+
+      assertThat(learner.process().awaitExit(PATIENCE)).isZero();
+      Log.of(learner).fromStart().await("the member has been permanently removed from the cluster");
+      ours.await("refused peer connection", "removed");
+    }
+  }
+
+  @Test
+  void memberOfAnOlderVersion_doesNotJoin() throws Exception {
+    ClusterMember older = cluster.addLearner("older");
+    try {
+      older.start("--kvorum-etcd-version=3.6.9");
+      assertRefusedStart(older, "incompatible with current running cluster");
+    } finally {
+      cluster.removeMember(older);
+    }
+  }
+
+  @Test
+  void initialClusterThatDoesNotFit_isRefusedAtStart() throws Exception {
+    ClusterMember unnamed = cluster.newMember("x");
+    ClusterMember mismatched = cluster.newMember("y");
+    ClusterMember notAdded = cluster.newMember("z");
+    ClusterMember isolated = cluster.newMember("w");
+    List<ClusterMember> withNotAdded = new ArrayList<>(cluster.members());
+    withNotAdded.add(notAdded);
+
+    unnamed.start(initialClusterFlag(List.of(mismatched)));
+    mismatched.start(
+        initialClusterFlag(List.of(mismatched)),
+        "--initial-advertise-peer-urls=" + unnamed.peerUrl());
+    notAdded.start(initialClusterFlag(withNotAdded), "--initial-cluster-state=existing");
+    isolated.start(
+        initialClusterFlag(List.of(isolated, mismatched)), "--initial-cluster-state=existing");
+
+    assertRefusedStart(
+        unnamed, "couldn't find local name \\\"x\\\" in the initial cluster configuration");
+    assertRefusedStart(
+        mismatched,
+        "--initial-cluster has y=%s but missing from --initial-advertise-peer-urls=%s"
+            .formatted(mismatched.peerUrl(), unnamed.peerUrl()));
+    assertRefusedStart(notAdded, "error validating peerURLs", "member count is unequal");
+    assertRefusedStart(
+        isolated,
+        "cannot fetch cluster info from peer urls: could not retrieve cluster information from"
+            + " the given URLs");
+  }
+
+  private static void assertRefusedStart(ClusterMember member, String... texts) throws Exception {
+    try (member) {
+      assertThat(member.process().awaitExit(PATIENCE)).isEqualTo(1);
+      List<String> all = new ArrayList<>(List.of("failed to start"));
+      all.addAll(List.of(texts));
+      Log.of(member).fromStart().await(all.toArray(String[]::new));
+    }
+  }
+
+  private interface Speech {
+    void speak(RawPeer peer) throws IOException;
+  }
+
+  /// Sends something to every member. Each must close the connection and log the reason.
+  private static void assertRefused(String reason, Speech speech) throws Exception {
+    for (ClusterMember member : cluster.members()) {
+      Log log = Log.of(member);
+      try (RawPeer peer = RawPeer.dial(member)) {
+        speech.speak(peer);
+        peer.awaitClosed();
+      }
+      log.await("refused peer connection", reason);
+    }
+  }
+
+  /// A handshake that a member accepts: it names the right cluster, and a member that is not yet
+  /// known.
+  private static Handshake.Builder handshake() {
+    return Handshake.newBuilder()
+        .setProtocolVersion(1)
+        .setClusterId(cluster.member(0).status().getHeader().getClusterId())
+        .setMemberId(0xbad)
+        .setStoreUuid(ByteString.copyFromUtf8("16 bytes of uuid"))
+        .setBootEpoch(1);
+  }
+
+  /// A connection to a peer port.
+  private record RawPeer(Socket socket, DataOutputStream out, DataInputStream in)
+      implements AutoCloseable {
+    static RawPeer dial(ClusterMember member) throws IOException {
+      int port = URI.create(member.peerUrl()).getPort();
+      Socket socket = new Socket(InetAddress.getLoopbackAddress(), port);
+      socket.setSoTimeout((int) PATIENCE.toMillis());
+      return new RawPeer(
+          socket,
+          new DataOutputStream(socket.getOutputStream()),
+          new DataInputStream(socket.getInputStream()));
+    }
+
+    void write(byte[] bytes) throws IOException {
+      out.write(bytes);
+    }
+
+    void length(int bytes) throws IOException {
+      out.writeInt(bytes);
+    }
+
+    void frame(byte[] bytes, int length) throws IOException {
+      out.writeInt(length);
+      out.write(bytes, 0, length);
+    }
+
+    HandshakeReply greet(Handshake handshake) throws IOException {
+      byte[] bytes = handshake.toByteArray();
+      frame(bytes, bytes.length);
+      return HandshakeReply.parseFrom(in.readNBytes(in.readInt()));
+    }
+
+    /// Waits until the member has closed the connection.
+    void awaitClosed() throws IOException {
+      try {
+        assertThat(in.read()).isEqualTo(-1);
+      } catch (java.net.SocketException _) {
+        // the member closed the connection before it had read everything
+      }
+    }
+
+    @Override
+    public void close() throws IOException {
+      socket.close();
+    }
+  }
+
+  /// The part of a server's log that follows a certain moment.
+  private record Log(Path file, long offset) {
+    static Log of(ClusterMember member) throws IOException {
+      Path file = member.logFile();
+      return new Log(file, Files.exists(file) ? Files.size(file) : 0);
+    }
+
+    Log fromStart() {
+      return new Log(file, 0);
+    }
+
+    /// Waits for a line that contains all of the texts.
+    void await(String... texts) {
+      Polling.await("a log line with " + List.of(texts))
+          .until(
+              this::said,
+              log -> log.lines().anyMatch(line -> Stream.of(texts).allMatch(line::contains)));
+    }
+
+    private String said() throws IOException {
+      byte[] all = Files.readAllBytes(file);
+      return new String(all, (int) offset, all.length - (int) offset, StandardCharsets.UTF_8);
+    }
+  }
+}

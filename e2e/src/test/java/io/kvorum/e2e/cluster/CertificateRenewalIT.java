@@ -1,0 +1,210 @@
+package io.kvorum.e2e.cluster;
+
+import static io.kvorum.e2e.Polling.await;
+import static java.nio.charset.StandardCharsets.US_ASCII;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.grpc.Grpc;
+import io.grpc.ManagedChannel;
+import io.grpc.stub.StreamObserver;
+import io.kvorum.e2e.CertificateFiles;
+import io.kvorum.e2e.CertificateFiles.Replacement;
+import io.kvorum.e2e.OperatorWords;
+import io.kvorum.e2e.TestCertificateAuthority;
+import io.kvorum.proto.etcd.WatchCreateRequest;
+import io.kvorum.proto.etcd.WatchGrpc;
+import io.kvorum.proto.etcd.WatchRequest;
+import io.kvorum.proto.etcd.WatchResponse;
+import io.netty.pkitesting.X509Bundle;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Replaces the certificate files of a running cluster and of its clients.
+/// `-Dkvorum.renewal.rounds` sets how often.
+class CertificateRenewalIT {
+  private static final int ROUNDS = Integer.getInteger("kvorum.renewal.rounds", 2);
+  private static final Duration PATIENCE = Duration.ofMinutes(1);
+  private static final String RENEWED = "\"msg\":\"certificates were renewed\",\"endpoint\":\"";
+  private static final String UNUSABLE =
+      "\"msg\":\"cannot use the new certificates; the old ones stay in force\"";
+
+  @TempDir private Path directory;
+
+  private final List<CertificateFiles> ofMembers = new ArrayList<>();
+  private CertificateFiles ofClients;
+  private Cluster cluster;
+  private PassingClients clients;
+  private TestCertificateAuthority authority = new TestCertificateAuthority("authority 0");
+
+  @BeforeEach
+  void start() throws IOException {
+    cluster = Cluster.builder(directory).stableLeader().tls().build();
+    for (ClusterMember member : cluster.members()) {
+      CertificateFiles files =
+          new CertificateFiles(
+              member.directory().resolve("certificates"),
+              ofMembers.isEmpty() ? Replacement.PER_FILE : Replacement.ATOMIC,
+              authority.issue("member", "127.0.0.1"),
+              authority);
+      ofMembers.add(files);
+      member.addFlags(files.flags());
+      member.addFlags(files.revocationFlags());
+    }
+    cluster.start();
+    ofClients = authority.issueTo(directory.resolve("clients"), "client");
+    clients = new PassingClients(cluster.endpoints(), ofClients.credentials());
+  }
+
+  @AfterEach
+  void stop() {
+    if (clients != null) {
+      clients.close();
+    }
+    if (cluster != null) {
+      cluster.close();
+    }
+  }
+
+  /// Rotates the CA as an operator would: trust both CAs, switch to new certificates, and then drop
+  /// the old CA. The last step closes the peer connections, so a forwarded write may time out and
+  /// need a retry. No valid client loses its connection or reads a stale value.
+  @Test
+  void clusterUnderLoad_caRotated_disconnectsOnlyRevokedClients() throws Exception {
+    Duration slowest = Duration.ZERO;
+    for (int round = 1; round <= ROUNDS; round++) {
+      TestCertificateAuthority old = authority;
+      TestCertificateAuthority next = new TestCertificateAuthority("authority " + round);
+      change(own -> own.trust(old, next));
+      change(own -> own.setCertificate(next.issue("new", "127.0.0.1")));
+      change(own -> own.trust(next));
+      authority = next;
+      if (round == 1) {
+        breakOneFile();
+      }
+      Duration cutOff = revokeOneClient(directory.resolve("revoked-" + round));
+      slowest = cutOff.compareTo(slowest) > 0 ? cutOff : slowest;
+    }
+
+    System.out.printf(
+        "%s in %d rounds; revoked ones were closed after %d ms at most%n",
+        clients.finish(), ROUNDS, slowest.toMillis());
+    for (ClusterMember member : cluster.members()) {
+      OperatorWords.assertIn(member.logFile());
+      assertThat(member.countLogLines("connection to peer ended")).isPositive();
+    }
+  }
+
+  private interface Change {
+    void to(CertificateFiles own) throws IOException;
+  }
+
+  /// Changes the files of the members, and then those of the clients.
+  private void change(Change change) throws Exception {
+    changeMembers(change);
+    change.to(ofClients);
+    clients.present(ofClients.credentials());
+  }
+
+  /// Changes the files of the members, and returns when all of them use the new ones.
+  private void changeMembers(Change change) throws Exception {
+    List<Long> before = new ArrayList<>();
+    for (ClusterMember member : cluster.members()) {
+      before.add(renewals(member));
+    }
+    for (CertificateFiles own : ofMembers) {
+      change.to(own);
+    }
+    for (int i = 0; i < before.size(); i++) {
+      ClusterMember member = cluster.member(i);
+      long both = before.get(i) + 2;
+      await(member.name() + " uses the new files").until(() -> renewals(member) >= both);
+    }
+  }
+
+  /// How often the member has begun to use new files, for clients and for other members.
+  private static long renewals(ClusterMember member) throws IOException {
+    return member.countLogLines(RENEWED);
+  }
+
+  /// Makes a revocation list unreadable. The next one repairs it.
+  private void breakOneFile() throws Exception {
+    ClusterMember member = cluster.member(0);
+
+    ofMembers.getFirst().setCrl("no list".getBytes(US_ASCII));
+
+    await("both sides report the broken file").until(() -> member.countLogLines(UNUSABLE) == 2);
+    assertThat(member.process().get("/metrics"))
+        .contains(
+            "kvorum_certificate_files_unusable{endpoint=\"client\"} 1",
+            "kvorum_certificate_files_unusable{endpoint=\"peer\"} 1");
+    clients.present(ofClients.credentials());
+  }
+
+  /// Revokes a certificate whose owner is connected to all members. Returns how long it took until
+  /// all of them had closed the connection.
+  private Duration revokeOneClient(Path folder) throws Exception {
+    X509Bundle revoked = authority.issue("revoked");
+    CertificateFiles files = new CertificateFiles(folder, Replacement.PER_FILE, revoked, authority);
+    List<Watch> watches = new ArrayList<>();
+    for (ClusterMember member : cluster.members()) {
+      ManagedChannel channel =
+          Grpc.newChannelBuilder(member.endpoint(), files.credentials()).build();
+      watches.add(new Watch(channel));
+    }
+    for (Watch watch : watches) {
+      watch.begun.get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
+    }
+    long begunNanos = System.nanoTime();
+
+    changeMembers(own -> own.setCrl(authority.revoke(revoked)));
+
+    long endNanos = begunNanos;
+    for (Watch watch : watches) {
+      endNanos = Math.max(endNanos, watch.endNanos.get(PATIENCE.toSeconds(), TimeUnit.SECONDS));
+      watch.channel.shutdownNow();
+    }
+    return Duration.ofNanos(endNanos - begunNanos);
+  }
+
+  /// A watch that keeps a connection open, and notices its end.
+  private static final class Watch implements StreamObserver<WatchResponse> {
+    final ManagedChannel channel;
+    final CompletableFuture<WatchResponse> begun = new CompletableFuture<>();
+    final CompletableFuture<Long> endNanos = new CompletableFuture<>();
+
+    Watch(ManagedChannel channel) {
+      this.channel = channel;
+      WatchGrpc.newStub(channel)
+          .watch(this)
+          .onNext(
+              WatchRequest.newBuilder()
+                  .setCreateRequest(WatchCreateRequest.getDefaultInstance())
+                  .build());
+    }
+
+    @Override
+    public void onNext(WatchResponse response) {
+      begun.complete(response);
+    }
+
+    @Override
+    public void onError(Throwable error) {
+      begun.completeExceptionally(error);
+      endNanos.complete(System.nanoTime());
+    }
+
+    @Override
+    public void onCompleted() {
+      endNanos.complete(System.nanoTime());
+    }
+  }
+}

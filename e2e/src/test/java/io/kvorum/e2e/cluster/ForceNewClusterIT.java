@@ -1,0 +1,250 @@
+package io.kvorum.e2e.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kvorum.client.Client;
+import io.kvorum.client.ClientException;
+import io.kvorum.client.Get;
+import io.kvorum.client.Put;
+import io.kvorum.client.WatchListener;
+import io.kvorum.client.WatchSpec;
+import io.kvorum.client.Watcher;
+import io.kvorum.proto.etcd.MemberListRequest;
+import io.kvorum.proto.etcd.StatusResponse;
+import io.kvorum.proto.mvcc.Event;
+import java.io.IOException;
+import java.net.ConnectException;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Two of three members are lost, and the third is restarted with `--force-new-cluster`.
+class ForceNewClusterIT {
+  private static final String FORCE = "--force-new-cluster";
+  private static final String UNCHECKED = "--strict-reconfig-check=false";
+  private static final Duration PATIENCE = Duration.ofSeconds(60);
+  private static final Duration TTL = Duration.ofMinutes(10);
+  private static final long WITHOUT_QUORUM_MILLIS = 2_000;
+  private static final int WRITES = 200;
+
+  @TempDir private Path directory;
+
+  private Cluster cluster;
+  private ClusterMember survivor;
+  private List<ClusterMember> lost;
+  private StatusResponse before;
+
+  @BeforeEach
+  void start() throws Exception {
+    cluster = Cluster.start(directory, UNCHECKED);
+    ClusterMember leader = cluster.leader();
+    survivor = cluster.followers().getFirst();
+    lost = List.of(leader, cluster.followers().getLast());
+    before = survivor.status();
+  }
+
+  @AfterEach
+  void stop() {
+
+    cluster.close();
+  }
+
+  /// What the cluster has acknowledged.
+  ///
+  /// @param keys in the order in which they were written; each has a revision of its own, beginning
+  ///   with 2
+  private record Acknowledged(List<String> keys, long lease) {}
+
+  /// Kills a follower and later the leader while clients write. The survivor then holds everything
+  /// that was acknowledged, but has not learned that the last entries are committed.
+  private Acknowledged writeAndLoseTwo() throws Exception {
+    List<String> keys = new ArrayList<>();
+    CountDownLatch enough = new CountDownLatch(WRITES);
+    try (Client client = Client.of(lost.getFirst().endpoint())) {
+      long lease = client.lease().grant(TTL).join().getID();
+      client.kv().put(Put.of("leased", "v").lease(lease)).join();
+      keys.add("leased");
+      lost.getLast().kill();
+      Thread killer = Thread.ofVirtual().start(() -> killLeaderAfter(enough));
+      try {
+        while (true) {
+          String key = "k" + keys.size();
+          client.kv().put(key, "v").join();
+          keys.add(key);
+          enough.countDown();
+        }
+      } catch (CompletionException _) {
+        killer.join();
+        return new Acknowledged(List.copyOf(keys), lease);
+      }
+    }
+  }
+
+  private void killLeaderAfter(CountDownLatch writes) {
+    try {
+      writes.await();
+      lost.getFirst().kill();
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  private void assertAlone() {
+    assertThat(members()).containsExactly(before.getHeader().getMemberId());
+    assertThat(survivor.status().getHeader().getClusterId())
+        .isEqualTo(before.getHeader().getClusterId());
+  }
+
+  private List<Long> members() {
+    return survivor
+        .cluster()
+        .memberList(MemberListRequest.getDefaultInstance())
+        .getMembersList()
+        .stream()
+        .map(member -> member.getID())
+        .toList();
+  }
+
+  private void assertHas(Acknowledged written) throws Exception {
+    try (Client client = Client.of(survivor.endpoint())) {
+      List<String> keys = written.keys();
+      assertThat(client.kv().get(Get.prefix("").keysOnly()).join().getKvsList())
+          .extracting(pair -> pair.getKey().toStringUtf8())
+          .containsAll(keys);
+      assertThat(firstEvents(client, keys.size())).isEqualTo(keys);
+      var lease = client.lease().timeToLiveWithKeys(written.lease()).join();
+      assertThat(lease.getTTL()).isPositive();
+      assertThat(lease.getKeysList())
+          .extracting(key -> key.toStringUtf8())
+          .containsExactly("leased");
+      assertThat(client.kv().put("later", "v").join().getHeader().getRevision())
+          .isGreaterThan(keys.size() + 1L);
+    }
+  }
+
+  /// Returns the keys of the first events that a watch from revision 1 receives.
+  private static List<String> firstEvents(Client client, int count) throws InterruptedException {
+    BlockingQueue<Event> events = new LinkedBlockingQueue<>();
+    WatchListener listener =
+        new WatchListener() {
+          @Override
+          public void onEvents(List<Event> some) {
+            events.addAll(some);
+          }
+
+          @Override
+          public void onError(ClientException reason) {
+            throw new AssertionError(reason);
+          }
+        };
+    List<String> keys = new ArrayList<>();
+    try (Watcher _ = client.watch().watch(WatchSpec.prefix("").from(1), listener)) {
+      while (keys.size() < count) {
+        Event event = events.poll(PATIENCE.toSeconds(), TimeUnit.SECONDS);
+        assertThat(event).as("event after %d", keys.size()).isNotNull();
+        keys.add(event.getKv().getKey().toStringUtf8());
+        assertThat(event.getKv().getModRevision()).isEqualTo(keys.size() + 1L);
+      }
+    }
+    return keys;
+  }
+
+  @Test
+  void lastOfThree_forced_keepsWhatWasAcknowledged_andGrowsAgain() throws Exception {
+    Acknowledged written = writeAndLoseTwo();
+    survivor.kill();
+    assertDoesNotServeAlone();
+
+    survivor.restart(FORCE);
+    assertAlone();
+    assertHas(written);
+    assertThat(survivor.logFile()).content().contains("FORCING A NEW CLUSTER");
+
+    survivor.kill(); // its state was not yet flushed, so it applies the log again
+    survivor.restart(FORCE);
+    assertAlone();
+    assertHas(written);
+
+    List<ClusterMember> grown = grow();
+    survivor.restart();
+    assertThat(members()).hasSize(3).contains(before.getHeader().getMemberId());
+    for (ClusterMember member : grown) {
+      try (Client client = Client.of(member.endpoint())) {
+        assertThat(client.kv().get(written.keys().getLast()).join().getCount()).isOne();
+      }
+    }
+  }
+
+  /// Checks that the survivor has no quorum without the flag.
+  private void assertDoesNotServeAlone() throws Exception {
+    survivor.start();
+    TimeUnit.MILLISECONDS.sleep(WITHOUT_QUORUM_MILLIS);
+    assertThat(survivor.isRunning()).isTrue();
+    assertThat(canConnect(survivor.clientPort())).isFalse();
+  }
+
+  private static boolean canConnect(int port) throws IOException {
+    try (Socket _ = new Socket(InetAddress.getLoopbackAddress(), port)) {
+      return true;
+    } catch (ConnectException _) {
+      return false;
+    }
+  }
+
+  /// Adds two members one after the other. Returns all members when they agree on the membership.
+  private List<ClusterMember> grow() throws Exception {
+
+    List<ClusterMember> grown = new ArrayList<>();
+    for (String name : List.of("n4", "n5")) {
+      ClusterMember member = cluster.addMember(name);
+      member.start();
+      member.awaitHealthy();
+      grown.add(member);
+    }
+    return grown;
+  }
+
+  @Test
+  void oldMembers_comingBack_areToldThatTheyWereRemoved_andDisturbNobody() throws Exception {
+    Acknowledged written = writeAndLoseTwo();
+    survivor.restart(FORCE);
+    long term = survivor.status().getRaftTerm();
+
+    startLost();
+    assertLostMembersExit();
+    assertThat(survivor.status().getRaftTerm()).isEqualTo(term);
+    assertAlone();
+
+    survivor.kill(); // its log still names the old cluster, of which the two others are a quorum
+    startLost();
+    survivor.restart();
+    assertLostMembersExit();
+    assertAlone();
+    assertHas(written);
+  }
+
+  private void startLost() throws IOException {
+    for (ClusterMember member : lost) {
+      member.start();
+    }
+  }
+
+  private void assertLostMembersExit() throws Exception {
+    for (ClusterMember member : lost) {
+      assertThat(member.process().awaitExit(PATIENCE)).isZero();
+      assertThat(member.logFile()).content().contains("permanently removed from the cluster");
+    }
+  }
+}

@@ -1,0 +1,62 @@
+package io.kvorum.e2e.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import io.kvorum.proto.etcd.PutRequest;
+import io.kvorum.proto.etcd.RangeRequest;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// A request that one member has accepted must reach all members, even if it is longer than a frame
+/// between members, and longer than the others would accept from a client.
+class LongEntriesIT {
+  /// Longer than a frame, which has 16 MiB.
+  private static final int VALUE_BYTES = 17 << 20;
+
+  @TempDir private Path directory;
+
+  @Test
+  void oneMemberTakesLargerRequests_asLeaderAndAsFollower_allGetThemAndGoOn() throws Exception {
+    try (Cluster cluster = Cluster.builder(directory).stableLeader().build()) {
+      ClusterMember generous = cluster.member(0);
+      generous.addFlags("--max-request-bytes=33554432");
+      cluster.start();
+
+      put(generous, "first", VALUE_BYTES);
+      cluster.transferLeadership(generous.isLeader() ? cluster.member(2) : generous);
+      put(generous, "second", VALUE_BYTES + 1);
+
+      for (ClusterMember member : cluster.members()) {
+        put(member, "small", 10);
+        assertThat(valueBytes(member, "first")).isEqualTo(VALUE_BYTES);
+        assertThat(valueBytes(member, "second")).isEqualTo(VALUE_BYTES + 1);
+      }
+    }
+  }
+
+  private static void put(ClusterMember member, String key, int valueBytes) {
+    var _ =
+        member
+            .kv()
+            .put(
+                PutRequest.newBuilder()
+                    .setKey(ByteString.copyFromUtf8(key))
+                    .setValue(ByteString.copyFrom(new byte[valueBytes]))
+                    .build());
+  }
+
+  private static int valueBytes(ClusterMember member, String key) {
+    return member
+        .kv()
+        .range(
+            RangeRequest.newBuilder()
+                .setKey(ByteString.copyFromUtf8(key))
+                .setSerializable(true)
+                .build())
+        .getKvs(0)
+        .getValue()
+        .size();
+  }
+}

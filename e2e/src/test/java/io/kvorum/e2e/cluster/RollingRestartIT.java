@@ -1,0 +1,60 @@
+package io.kvorum.e2e.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kvorum.e2e.OperatorWords;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Stops members with SIGTERM and starts them again, one by one. Clients must not notice more than
+/// slower calls.
+class RollingRestartIT {
+  private static final int SIGTERM_STATUS = 143;
+
+  @TempDir Path directory;
+
+  @Test
+  void membersRestartedOneByOneUnderLoad_noCallFails_noEventIsMissed_leaseLives() throws Exception {
+    try (Cluster cluster = Cluster.start(directory)) {
+      List<ClusterMember> order = new ArrayList<>(cluster.followers());
+      order.add(1, cluster.leader());
+      restartUnderLoad(order);
+      for (ClusterMember member : order) {
+        OperatorWords.assertIn(member.logFile());
+      }
+    }
+  }
+
+  /// Restarts the members in this order. The watch and the lease of the load begin at the leader,
+  /// which is the second to stop, and continue at the first, which runs again by then.
+  private static void restartUnderLoad(List<ClusterMember> order) throws Exception {
+    List<String> endpoints =
+        Stream.of(1, 0, 2).map(order::get).map(ClusterMember::endpoint).toList();
+    try (SteadyLoad load = SteadyLoad.start(endpoints)) {
+      load.awaitMoreWrites();
+
+      for (ClusterMember member : order) {
+        boolean leads = member.isLeader();
+        long termNanos = System.nanoTime();
+        assertThat(member.process().terminate()).isEqualTo(SIGTERM_STATUS);
+        long goneNanos = System.nanoTime();
+        load.awaitMoreWrites();
+        System.out.printf(
+            "%s %s stopped in %d ms, longest time without an acknowledged write: %d ms%n",
+            leads ? "leader" : "follower",
+            member.name(),
+            Duration.ofNanos(goneNanos - termNanos).toMillis(),
+            load.longestSilenceSince(termNanos).toMillis());
+        member.restart();
+        load.awaitMoreWrites();
+      }
+
+      load.finish();
+    }
+  }
+}

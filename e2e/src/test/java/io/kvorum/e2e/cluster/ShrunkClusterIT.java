@@ -1,0 +1,39 @@
+package io.kvorum.e2e.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import io.kvorum.proto.etcd.MemberRemoveRequest;
+import io.kvorum.proto.etcd.PutRequest;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// After a member was removed, the remaining cluster must work without it, whatever happens to the
+/// remaining members right after the removal was acknowledged.
+class ShrunkClusterIT {
+  /// Allows changes at once. Otherwise members must have been connected for five seconds before.
+  private static final String AT_ONCE = "--strict-reconfig-check=false";
+
+  @TempDir private Path directory;
+
+  @Test
+  void leaderOfTwoRemoved_theOtherKilledRightAfterTheAnswer_leadsAloneWhenItIsBack()
+      throws Exception {
+    try (Cluster cluster =
+        Cluster.builder(directory).size(2).stableLeader().flags(AT_ONCE).start()) {
+      ClusterMember leader = cluster.leader();
+      ClusterMember other = cluster.followers().getFirst();
+      long removed = leader.id();
+
+      var _ = other.cluster().memberRemove(MemberRemoveRequest.newBuilder().setID(removed).build());
+      other.kill();
+      leader.kill(); // the other member can ask nobody
+      other.restart();
+
+      PutRequest put = PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("key")).build();
+      assertThat(other.kv().put(put).getHeader().getRevision()).isPositive();
+      assertThat(other.isLeader()).isTrue();
+    }
+  }
+}

@@ -1,0 +1,66 @@
+package io.kvorum.e2e.cluster;
+
+import static io.kvorum.e2e.Polling.await;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.kvorum.client.Client;
+import io.kvorum.client.KeepAlive;
+import io.kvorum.client.Put;
+import io.kvorum.e2e.Processes;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Hangs the syncs of a real leader (decision 40).
+class StalledDiskIT {
+  private static final Duration TIMEOUT = Duration.ofMinutes(2);
+  private static final Duration TTL = Duration.ofSeconds(15);
+
+  /// A disk counts as stalled after this timeout, so the healthy ones must stay well below it.
+  private static final String ELECTION_TIMEOUT = "--election-timeout=3000";
+
+  @Test
+  void leader_syncsHang_handsOverAndLeasesSurvive(@TempDir Path directory) throws Exception {
+    Optional<Path> compiler = Processes.find("gcc");
+    assumeTrue(compiler.isPresent(), "needs a C compiler: install gcc");
+    try (Cluster cluster =
+        Cluster.builder(directory)
+            .proxied()
+            .processFaults(compiler.get())
+            .flags(ELECTION_TIMEOUT)
+            .start()) {
+      ClusterMember stalled = cluster.leader();
+      ClusterMember follower = cluster.followers().getFirst();
+      SyncFaults syncs = stalled.processFaults().orElseThrow().syncs();
+      try (Client client =
+          Client.builder("http://" + follower.endpoint()).callTimeout(TIMEOUT).build()) {
+        long lease = client.lease().grant(TTL).get().getID();
+        KeepAlive keepAlive = client.lease().keepAlive(lease, TTL);
+
+        syncs.delay(Duration.ofMinutes(10));
+        client.kv().put(Put.of("leased", "v").lease(lease)).get();
+
+        long renewals = keepAlive.renewals() + 4; // more than one TTL
+        await("renewals")
+            .until(() -> keepAlive.renewals() >= renewals || keepAlive.lost().isDone());
+        assertThat(keepAlive.lost()).isNotDone();
+        assertThat(client.kv().get("leased").get().getCount()).isEqualTo(1);
+        await("another leader").until(() -> !cluster.leader().equals(stalled));
+        assertThat(stalled.process().get("/readyz")).contains("[-]disk failed: disk is stalled");
+        await("a healthy follower")
+            .until(() -> follower.process().get("/readyz/disk").equals("ok\n"));
+        assertThat(Files.readString(stalled.logFile())).contains("disk is stalled");
+      }
+
+      syncs.heal();
+
+      await("readiness").until(() -> stalled.process().get("/readyz").equals("ok\n"));
+      await("the log line")
+          .until(() -> Files.readString(stalled.logFile()).contains("disk has recovered"));
+    }
+  }
+}

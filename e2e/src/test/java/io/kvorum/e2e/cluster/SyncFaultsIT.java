@@ -1,0 +1,46 @@
+package io.kvorum.e2e.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.kvorum.e2e.Processes;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Disturbs the syncs of the program `sync`, which uses the same system calls as a server.
+class SyncFaultsIT {
+  private static final int SLOW_MILLIS = 1_500;
+
+  @TempDir private Path directory;
+
+  private int sync(SyncFaults faults) throws Exception {
+    Path file = Files.writeString(directory.resolve("file"), "content");
+    ProcessBuilder program = new ProcessBuilder("sync", "--data", file.toString());
+    program.environment().putAll(faults.environment());
+    return program.start().waitFor();
+  }
+
+  @Test
+  void syncs_fail_orTakeLonger_untilHealed() throws Exception {
+    Optional<Path> compiler = Processes.find("gcc");
+    assumeTrue(compiler.isPresent(), "needs a C compiler: install gcc");
+    SyncFaults faults = SyncFaults.prepare(compiler.orElseThrow(), directory);
+    assertThat(sync(faults)).isZero();
+
+    faults.fail();
+    assertThat(sync(faults)).isEqualTo(1);
+
+    faults.delay(Duration.ofMillis(SLOW_MILLIS));
+    long startNanos = System.nanoTime();
+    assertThat(sync(faults)).isZero();
+    assertThat(Duration.ofNanos(System.nanoTime() - startNanos))
+        .isGreaterThan(Duration.ofMillis(SLOW_MILLIS - 1));
+
+    faults.heal();
+    assertThat(sync(faults)).isZero();
+  }
+}

@@ -1,0 +1,114 @@
+package io.kvorum.e2e.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kvorum.client.Client;
+import io.kvorum.e2e.CertificateFiles;
+import io.kvorum.e2e.Ports;
+import io.kvorum.e2e.TestCertificateAuthority;
+import io.kvorum.proto.etcd.MemberUpdateRequest;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Turns TLS on in a running cluster, for clients and between members, one member at a time.
+class TlsSwitchOverIT {
+  private static final int CLIENTS = 2;
+
+  @TempDir private Path directory;
+
+  /// A member with the ports that it gets for TLS.
+  private record Switched(
+      ClusterMember member, CertificateFiles files, int clientPort, int peerPort) {
+    String clientUrl() {
+      return "https://127.0.0.1:" + clientPort;
+    }
+
+    String peerUrl() {
+      return "https://127.0.0.1:" + peerPort;
+    }
+
+    /// Restarts the member with these URLs instead of the previous ones.
+    void listenOn(List<String> clientUrls, List<String> peerUrls) throws IOException {
+      int _ = member.process().terminate();
+      List<String> flags = new ArrayList<>(files.flags());
+      flags.add("--listen-client-urls=" + String.join(",", clientUrls));
+      flags.add("--advertise-client-urls=" + String.join(",", clientUrls));
+      flags.add("--listen-peer-urls=" + String.join(",", peerUrls));
+      flags.add("--listen-metrics-urls=http://127.0.0.1:" + Ports.free());
+      member.restart(flags.toArray(String[]::new));
+    }
+  }
+
+  @Test
+  void clusterWithoutTls_switchedOverMemberByMemberUnderLoad_failsNoRequest() throws Exception {
+    TestCertificateAuthority authority = new TestCertificateAuthority("authority");
+    CertificateFiles user = authority.issueTo(directory.resolve("user"), "user");
+    try (Cluster cluster = Cluster.start(directory)) {
+      List<Switched> members = new ArrayList<>();
+      for (ClusterMember member : cluster.members()) {
+        Path files = member.directory().resolve("certificates");
+        members.add(
+            new Switched(
+                member,
+                authority.issueTo(files, member.name(), "127.0.0.1"),
+                Ports.free(),
+                Ports.free()));
+      }
+      try (SteadyLoad load = SteadyLoad.with(clients(members, user))) {
+        for (Switched each : members) {
+          each.listenOn(
+              List.of(each.member().clientUrl(), each.clientUrl()),
+              List.of(each.member().peerUrl(), each.peerUrl()));
+          load.awaitMoreWrites();
+        }
+        for (Switched each : members) {
+          advertise(each);
+          load.awaitMoreWrites();
+        }
+        for (Switched each : members) {
+          each.listenOn(List.of(each.clientUrl()), List.of(each.peerUrl()));
+          load.awaitMoreWrites();
+        }
+        load.finish();
+      }
+    }
+  }
+
+  /// Returns clients that prefer different members, and know both URLs of all members.
+  private static List<Client> clients(List<Switched> members, CertificateFiles user) {
+    List<Client> clients = new ArrayList<>();
+    for (int first = 0; first < CLIENTS; first++) {
+      List<Switched> order = new ArrayList<>(members);
+      Collections.rotate(order, -first);
+      List<String> urls = new ArrayList<>();
+      for (Switched each : order) {
+        urls.add(each.member().clientUrl());
+        urls.add(each.clientUrl());
+      }
+      clients.add(
+          Client.builder(urls.toArray(String[]::new))
+              .callTimeout(SteadyLoad.PATIENCE)
+              .trustedAuthorities(user.trustedCas())
+              .certificate(user.certificate(), user.key())
+              .build());
+    }
+    return clients;
+  }
+
+  /// Tells the cluster the URL at which the member speaks TLS with other members.
+  private static void advertise(Switched each) {
+    long id = each.member().id();
+    assertThat(
+            each.member()
+                .cluster()
+                .memberUpdate(
+                    MemberUpdateRequest.newBuilder().setID(id).addPeerURLs(each.peerUrl()).build())
+                .getMembersList())
+        .anySatisfy(member -> assertThat(member.getPeerURLsList()).containsExactly(each.peerUrl()));
+  }
+}

@@ -1,0 +1,158 @@
+package io.kvorum.e2e.cluster;
+
+import static io.kvorum.e2e.Polling.await;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import io.kvorum.e2e.ServerKind;
+import io.kvorum.proto.etcd.AuthEnableRequest;
+import io.kvorum.proto.etcd.AuthGrpc;
+import io.kvorum.proto.etcd.AuthUserAddRequest;
+import io.kvorum.proto.etcd.AuthUserGrantRoleRequest;
+import io.kvorum.proto.etcd.AuthenticateRequest;
+import io.kvorum.proto.etcd.RangeRequest;
+import io.kvorum.proto.mvcc.KeyValue;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+import javax.tools.ToolProvider;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Feature levels in a cluster of processes (decision 13). The "next version" is this build with
+/// one more level.
+class UpgradeIT {
+  private static final int SIGTERM_STATUS = 143;
+
+  private static final int NEXT_LEVEL = 2;
+
+  /// Makes the leader compare the members' data all the time. So the old and the new program must
+  /// compute the same hashes.
+  private static final String CHECKS = "--corrupt-check-time=500ms";
+
+  private static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
+
+  @TempDir Path directory;
+
+  private List<String> nextVersion;
+
+  @BeforeEach
+  void buildNextVersion() throws IOException {
+    Path original =
+        Path.of(System.getProperty("kvorum.root", "."))
+            .resolve("replica/src/main/java/io/kvorum/replica/command/FeatureLevel.java");
+    Path patch = Files.createDirectory(directory.resolve("patch"));
+    Path source = patch.resolve(original.getFileName());
+    Files.writeString(
+        source,
+        Files.readString(original)
+            .replaceFirst("int NEWEST = \\w+;", "int NEWEST = " + NEXT_LEVEL + ";"));
+    nextVersion = ServerKind.patchedKvorum(patch);
+    String classPath = nextVersion.get(nextVersion.indexOf("-cp") + 1);
+    String[] arguments = {
+      "-proc:none", "-cp", classPath, "-d", patch.toString(), source.toString()
+    };
+    assertThat(ToolProvider.getSystemJavaCompiler().run(null, null, null, arguments)).isZero();
+  }
+
+  @Test
+  void membersReplacedOneByOneUnderLoad_noCallFails_levelRisesAfterTheLast() throws Exception {
+    try (Cluster cluster = Cluster.start(directory, CHECKS)) {
+      List<ClusterMember> order = new ArrayList<>(cluster.followers());
+      order.add(cluster.leader());
+      upgradeUnderLoad(cluster, order);
+    }
+  }
+
+  @Test
+  void newCluster_oneMemberNeverStarts_hasItsProgramsLevelAndAuthentication() throws Exception {
+    try (Cluster cluster = Cluster.builder(directory).command(nextVersion).stableLeader().build()) {
+      ClusterMember first = cluster.member(0);
+      ClusterMember second = cluster.member(1);
+      first.start();
+      second.start();
+      first.awaitHealthy();
+      second.awaitHealthy();
+      var auth = AuthGrpc.newBlockingStub(first.channel());
+
+      var _ =
+          auth.userAdd(AuthUserAddRequest.newBuilder().setName("root").setPassword("x").build());
+      var _ =
+          auth.userGrantRole(
+              AuthUserGrantRoleRequest.newBuilder().setUser("root").setRole("root").build());
+      var _ = auth.authEnable(AuthEnableRequest.getDefaultInstance());
+
+      AuthenticateRequest root =
+          AuthenticateRequest.newBuilder().setName("root").setPassword("x").build();
+      assertThat(auth.authenticate(root).getToken()).isNotEmpty();
+      assertThat(level(first)).isEqualTo(NEXT_LEVEL);
+    }
+  }
+
+  /// Replaces the members in this order. The streams of the load begin at the second member, and
+  /// continue at the first, which has been replaced by then.
+  private void upgradeUnderLoad(Cluster cluster, List<ClusterMember> order) throws Exception {
+    List<String> endpoints =
+        Stream.of(1, 0, 2).map(order::get).map(ClusterMember::endpoint).toList();
+    try (SteadyLoad load = SteadyLoad.start(endpoints)) {
+      load.awaitMoreWrites();
+
+      replace(order.getFirst());
+      load.awaitMoreWrites();
+      assertThat(order.getLast().isLeader()).as("the new member follows an older one").isTrue();
+      assertMixed(order);
+
+      cluster.transferLeadership(order.getFirst());
+      load.awaitMoreWrites();
+      assertMixed(order);
+
+      replace(order.get(1));
+      load.awaitMoreWrites();
+      assertThat(order.getFirst().isLeader()).as("older members follow a new one").isTrue();
+      assertMixed(order);
+
+      replace(order.getLast());
+      load.awaitMoreWrites();
+      for (ClusterMember member : order) {
+        await("the next feature level").until(() -> level(member) == NEXT_LEVEL);
+      }
+      load.finish();
+      KeyHash.assertEqualOn(order);
+      assertThat(order.getFirst().status().getErrorsList()).as("alarms").isEmpty();
+    }
+  }
+
+  private void replace(ClusterMember member) throws Exception {
+    assertThat(member.process().terminate()).isEqualTo(SIGTERM_STATUS);
+    member.setCommand(nextVersion);
+    member.restart();
+  }
+
+  private static void assertMixed(List<ClusterMember> order) throws Exception {
+    assertSameKeys(order);
+    assertThat(level(order.getFirst())).isEqualTo(NEXT_LEVEL - 1);
+  }
+
+  private static void assertSameKeys(List<ClusterMember> members) {
+    RangeRequest everything =
+        RangeRequest.newBuilder()
+            .setKey(ZERO)
+            .setRangeEnd(ZERO)
+            .setRevision(members.getFirst().status().getHeader().getRevision())
+            .build();
+    List<KeyValue> expected = members.getFirst().kv().range(everything).getKvsList();
+    assertThat(expected).isNotEmpty();
+    for (ClusterMember member : members) {
+      assertThat(member.kv().range(everything).getKvsList()).as(member.name()).isEqualTo(expected);
+    }
+  }
+
+  /// The feature level of the cluster as the member reports it.
+  private static int level(ClusterMember member) throws Exception {
+    return (int) member.process().metric("kvorum_cluster_feature_level");
+  }
+}

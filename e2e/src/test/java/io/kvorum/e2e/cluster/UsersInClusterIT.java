@@ -1,0 +1,293 @@
+package io.kvorum.e2e.cluster;
+
+import static io.kvorum.e2e.Polling.await;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import io.grpc.Channel;
+import io.grpc.Metadata;
+import io.grpc.stub.MetadataUtils;
+import io.kvorum.client.Auth;
+import io.kvorum.client.Client;
+import io.kvorum.client.ClientException;
+import io.kvorum.client.Put;
+import io.kvorum.client.WatchListener;
+import io.kvorum.client.WatchSpec;
+import io.kvorum.proto.auth.Permission;
+import io.kvorum.proto.etcd.AuthGrpc;
+import io.kvorum.proto.etcd.AuthenticateRequest;
+import io.kvorum.proto.etcd.HashRequest;
+import io.kvorum.proto.etcd.StatusResponse;
+import io.kvorum.proto.mvcc.Event;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Users, roles and permissions in a cluster of processes, whose members stop and start. The
+/// password of each user is his name. Alice may read and write the keys that begin with `a/`.
+class UsersInClusterIT {
+  private static final int SIGTERM_STATUS = 143;
+  private static final Duration PATIENCE = Duration.ofMinutes(1);
+
+  /// So short that a member which was down needs a snapshot.
+  private static final String SHORT_LOG = "--snapshot-catchup-entries=20";
+
+  private static final ByteString FIRST = ByteString.copyFromUtf8("a/");
+  private static final ByteString END = ByteString.copyFromUtf8("a0");
+
+  @TempDir private Path directory;
+  private final List<Client> clients = new ArrayList<>();
+  private Cluster cluster;
+
+  /// Uses all members.
+  private Client root;
+
+  @BeforeEach
+  void start() throws IOException {
+    cluster = Cluster.start(directory, SHORT_LOG, "--bcrypt-cost=4");
+    root = client("root", cluster.members());
+    Auth auth = root.auth();
+    auth.addUser("root", "root").join();
+    auth.addUser("alice", "alice").join();
+    auth.addRole("writer").join();
+    auth.grantPermission("writer", permission(FIRST, END)).join();
+    auth.grantRole("alice", "writer").join();
+    auth.grantRole("root", "root").join();
+    auth.enable().join();
+  }
+
+  @AfterEach
+  void stop() {
+    clients.forEach(Client::close);
+    cluster.close();
+  }
+
+  private static Permission permission(ByteString first, ByteString end) {
+    return Permission.newBuilder()
+        .setPermType(Permission.Type.READWRITE)
+        .setKey(first)
+        .setRangeEnd(end)
+        .build();
+  }
+
+  private Client client(String user, List<ClusterMember> members) {
+    Client client =
+        Client.builder(members.stream().map(ClusterMember::endpoint).toArray(String[]::new))
+            .credentials(user, user)
+            .sendSecretsUnencrypted()
+            .callTimeout(PATIENCE)
+            .build();
+    clients.add(client);
+    return client;
+  }
+
+  private ClusterMember leader() {
+    return cluster.members().stream()
+        .filter(
+            member -> {
+              StatusResponse status = status(member);
+              return status.getLeader() == status.getHeader().getMemberId();
+            })
+        .findFirst()
+        .orElseThrow();
+  }
+
+  private StatusResponse status(ClusterMember member) {
+    return client("root", List.of(member)).maintenance().status().join();
+  }
+
+  /// In etcd, a member that had got a snapshot did not know the users until its next restart. So it
+  /// refused its clients, decided otherwise about writes than the others, and could not end leases
+  /// when it led (etcd 13205, 14571, 14648).
+  @Test
+  void usersChange_whileMembersRestart_allMembersKnowThemAndDecideAlike() throws Exception {
+    ClusterMember leader = leader();
+    ClusterMember behind =
+        cluster.members().stream().filter(member -> member != leader).findFirst().orElseThrow();
+    List<ClusterMember> others =
+        cluster.members().stream().filter(member -> member != behind).toList();
+    try (Changes changes = new Changes(root, client("alice", cluster.members()))) {
+      changes.awaitMore();
+      behind.kill();
+      changes.awaitMore();
+      for (ClusterMember other : others) { // may drop the log only up to the state that is durable
+        client("root", List.of(other)).maintenance().defragment().join();
+      }
+      changes.awaitMore();
+      behind.restart();
+      changes.awaitMore();
+      assertThat(leader.process().terminate()).isEqualTo(SIGTERM_STATUS);
+      changes.awaitMore();
+      leader.restart();
+      changes.awaitMore();
+    }
+
+    assertThat(Files.readString(behind.logFile())).contains("installed snapshot");
+    assertAlike();
+    client("root", List.of(leader()))
+        .maintenance()
+        .moveLeader(status(behind).getHeader().getMemberId())
+        .join();
+    long lease = root.lease().grant(Duration.ofSeconds(1)).join().getID();
+    root.kv().put(Put.of("leased", "v").lease(lease)).join();
+    awaitDeletionOf("leased");
+    assertAlike();
+  }
+
+  /// Checks that all members store the same, and let Alice do what she may.
+  private void assertAlike() {
+    List<String> stored = new ArrayList<>();
+    for (ClusterMember member : cluster.members()) {
+      client("alice", List.of(member)).kv().put("a/" + member.name(), "v").join();
+    }
+    for (ClusterMember member : cluster.members()) {
+      Auth auth = client("root", List.of(member)).auth(); // answers when all is applied
+      stored.add(
+          "revision %d, %s, %s, hash %08x"
+              .formatted(
+                  auth.status().join().getAuthRevision(),
+                  auth.users().join().getUsersList(),
+                  auth.roles().join().getRolesList(),
+                  hashOf(member)));
+    }
+    assertThat(stored).allMatch(stored.getFirst()::equals);
+  }
+
+  /// The hash of everything that the member stores: keys, leases, users with their passwords, and
+  /// roles.
+  private static int hashOf(ClusterMember member) {
+    Channel channel = member.channel();
+    Metadata headers = new Metadata();
+    headers.put(
+        Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER),
+        AuthGrpc.newBlockingStub(channel)
+            .authenticate(
+                AuthenticateRequest.newBuilder().setName("root").setPassword("root").build())
+            .getToken());
+    return member
+        .maintenance()
+        .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers))
+        .hash(HashRequest.getDefaultInstance())
+        .getHash();
+  }
+
+  private void awaitDeletionOf(String key) {
+    await("the lease to expire").until(() -> root.kv().get(key).join().getCount() == 0);
+  }
+
+  /// Changes users, roles and permissions all the time. In between, Alice writes keys for which she
+  /// has the right only sometimes.
+  private static final class Changes implements AutoCloseable {
+    private static final int SOME = 50;
+    private static final int NAMES = 20;
+    private static final ByteString SOMETIMES = ByteString.copyFromUtf8("b");
+
+    private final Auth auth;
+    private final Client alice;
+    private final AtomicInteger done = new AtomicInteger();
+    private final CompletableFuture<Void> end;
+    private volatile boolean stopping;
+
+    Changes(Client root, Client alice) {
+      this.auth = root.auth();
+      this.alice = alice;
+      this.end = CompletableFuture.runAsync(this::run, task -> Thread.ofPlatform().start(task));
+    }
+
+    private void run() {
+      for (int i = 0; !stopping; i++) {
+        String name = "user" + i % NAMES;
+        attempt(auth.addUser(name, "password " + i));
+        attempt(auth.addRole(name));
+        attempt(auth.grantPermission(name, permission(FIRST, END)));
+        attempt(auth.grantRole(name, name));
+        attempt(auth.grantPermission("writer", permission(SOMETIMES, ByteString.EMPTY)));
+        attempt(alice.kv().put("b", "allowed " + i));
+        attempt(auth.revokePermission("writer", SOMETIMES, ByteString.EMPTY));
+        attempt(alice.kv().put("b", "denied " + i));
+        attempt(i % 2 == 0 ? auth.deleteUser(name) : auth.changePassword(name, "other " + i));
+        attempt(i % 3 == 0 ? auth.deleteRole(name) : auth.revokeRole(name, name));
+      }
+    }
+
+    /// Some requests are refused, because users and roles exist already, or a member has just
+    /// stopped.
+    private void attempt(CompletableFuture<?> request) {
+      try {
+        request.join();
+        done.incrementAndGet();
+      } catch (CompletionException refused) {
+        assertThat(refused).hasCauseInstanceOf(ClientException.class);
+      }
+    }
+
+    /// Waits until some more requests have taken effect.
+    void awaitMore() {
+      int wanted = done.get() + SOME;
+      await("more auth changes").until(() -> done.get() >= wanted || end.isDone());
+      assertThat(end).isNotDone();
+    }
+
+    @Override
+    public void close() {
+      stopping = true;
+      end.join();
+    }
+  }
+
+  /// In etcd, a watch goes on when its user has lost the right to read.
+  @Test
+  void watchOfAUser_leaderKilledAndThenRightRevoked_endsBeforeTheNextEvent() throws Exception {
+    ClusterMember leader = leader();
+    List<ClusterMember> others =
+        cluster.members().stream().filter(member -> member != leader).toList();
+    Seen seen = new Seen();
+    var watcher =
+        client("alice", List.of(others.getFirst())).watch().watch(WatchSpec.prefix("a/"), seen);
+    var _ = watcher.created().get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
+    root.kv().put("a/1", "v").join();
+    assertThat(seen.next()).isEqualTo("a/1");
+
+    leader.kill();
+    root.kv().get("a/1").join(); // is answered once there is another leader
+    root.kv().put("a/2", "v").join();
+    assertThat(seen.next()).isEqualTo("a/2");
+    root.auth().revokePermission("writer", FIRST, END).join();
+    root.kv().put("a/3", "v").join();
+
+    assertThat(seen.next()).endsWith("desc = etcdserver: permission denied");
+    assertThat(seen.all).isEmpty();
+  }
+
+  /// Collects the keys of the events, and then the reason why there are no more.
+  private static final class Seen implements WatchListener {
+    final BlockingQueue<String> all = new LinkedBlockingQueue<>();
+
+    @Override
+    public void onEvents(List<Event> events) {
+      events.forEach(event -> all.add(event.getKv().getKey().toStringUtf8()));
+    }
+
+    @Override
+    public void onError(ClientException reason) {
+      all.add(String.valueOf(reason.getMessage()));
+    }
+
+    String next() throws InterruptedException {
+      return String.valueOf(all.poll(PATIENCE.toSeconds(), TimeUnit.SECONDS));
+    }
+  }
+}

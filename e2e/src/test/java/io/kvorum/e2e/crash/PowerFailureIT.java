@@ -1,0 +1,74 @@
+package io.kvorum.e2e.crash;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.kvorum.e2e.PowerFailure;
+import io.kvorum.e2e.Processes;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.Optional;
+import java.util.SplittableRandom;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Checks what a simulated power failure leaves of a file. Programs that use the same system calls
+/// as a server write the file.
+class PowerFailureIT {
+  private static final int OLD_BYTES = 2_000;
+  private static final int TRIES = 20;
+
+  @TempDir private Path work;
+  @TempDir private Path root;
+
+  /// Runs the program on a file of [#OLD_BYTES] bytes and lets a power failure follow, [#TRIES]
+  /// times. Returns the size of the file after each.
+  private long[] sizesAfter(String... program) throws Exception {
+    Optional<Path> compiler = Processes.find("gcc");
+    assumeTrue(compiler.isPresent(), "needs a C compiler: install gcc");
+    PowerFailure power = PowerFailure.prepare(compiler.orElseThrow(), work, root);
+    Path file = root.resolve("file");
+    long[] sizes = new long[TRIES];
+    for (int i = 0; i < TRIES; i++) {
+      Files.write(file, new byte[OLD_BYTES]);
+      ProcessBuilder builder = new ProcessBuilder(program).directory(root.toFile());
+      builder.environment().putAll(power.environment());
+      assertThat(builder.start().waitFor()).isZero();
+      power.simulate(new SplittableRandom(i));
+      sizes[i] = Files.size(file);
+    }
+    return sizes;
+  }
+
+  @Test
+  void shortenedFile_keepsWhatWasNotCutOff() throws Exception {
+    assertThat(sizesAfter("truncate", "-s", "700", "file")).containsOnly(700);
+  }
+
+  @Test
+  void grownFile_losesNoMoreThanItsGrowth() throws Exception {
+    long[] sizes =
+        sizesAfter(
+            "dd", "if=/dev/zero", "of=file", "bs=3000", "count=1", "oflag=append", "conv=notrunc");
+
+    assertThat(Arrays.stream(sizes).summaryStatistics())
+        .satisfies(all -> assertThat(all.getMin()).isEqualTo(OLD_BYTES))
+        .satisfies(all -> assertThat(all.getMax()).isBetween(OLD_BYTES + 1L, 5_000L));
+  }
+
+  @Test
+  void syncedFile_losesNothing() throws Exception {
+    long[] sizes =
+        sizesAfter(
+            "dd",
+            "if=/dev/zero",
+            "of=file",
+            "bs=3000",
+            "count=1",
+            "oflag=append",
+            "conv=notrunc,fsync");
+
+    assertThat(sizes).containsOnly(5_000);
+  }
+}

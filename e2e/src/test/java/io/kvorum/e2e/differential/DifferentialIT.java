@@ -1,0 +1,118 @@
+package io.kvorum.e2e.differential;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.kvorum.e2e.EtcdBinaries;
+import io.kvorum.e2e.Processes;
+import io.kvorum.e2e.Seeds;
+import io.kvorum.e2e.differential.LeaseScript.Ids;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/// Kvorum must give the same answers as etcd to random scripts (spec/api.md §3, §4, §5, §8).
+class DifferentialIT {
+
+  /// Outcomes that must occur in a script of some length. If one is missing, the script compares
+  /// less than it should.
+  private static final List<String> MUST_OCCUR =
+      List.of(
+          "Compact: OK",
+          "Compact: etcdserver: mvcc: required revision has been compacted",
+          "Compact: etcdserver: mvcc: required revision is a future revision",
+          "DeleteRange: OK",
+          "LeaseGrant: OK",
+          "LeaseGrant: etcdserver: lease already exists",
+          "LeaseGrant: etcdserver: too large lease TTL",
+          "LeaseKeepAlive: OK",
+          "LeaseRevoke: OK",
+          "LeaseRevoke: etcdserver: requested lease not found",
+          "LeaseTimeToLive: OK",
+          "Put: OK",
+          "Put: etcdserver: key not found",
+          "Put: etcdserver: key is not provided",
+          "Put: etcdserver: request is too large",
+          "Put: etcdserver: requested lease not found",
+          "Put: etcdserver: value is provided",
+          "Range: OK",
+          "Range: etcdserver: mvcc: required revision has been compacted",
+          "Range: etcdserver: mvcc: required revision is a future revision",
+          "RangeStream: OK",
+          "Txn: OK",
+          "Txn: etcdserver: duplicate key given in txn request",
+          "Txn: etcdserver: key not found",
+          "Txn: etcdserver: mvcc: required revision has been compacted",
+          "Txn: etcdserver: too many operations in txn request",
+          "WatchCancel: OK",
+          "WatchCancel: silent",
+          "WatchCreate: OK",
+          "WatchCreate: mvcc: duplicate watch ID provided on the WatchStream",
+          "WatchCreate: mvcc: watcher range is empty");
+
+  @BeforeEach
+  void needsEtcd() {
+    assumeTrue(EtcdBinaries.find("etcd").isPresent(), EtcdBinaries.SKIP_REASON);
+  }
+
+  /// These seeds never change, so their scripts are compared again after every change of the code.
+  @ParameterizedTest
+  @CsvSource({"2, BY_CLIENT, 8000", "3, BY_SERVER, 4000"})
+  void fixedSeed_wholeScript_answersAsEtcd(long seed, Ids leaseIds, int requests) throws Exception {
+    try (ServerPair servers = ServerPair.start()) {
+      DifferentialRun run = new DifferentialRun(seed, leaseIds, servers);
+
+      Tally tally = run.run(requests);
+
+      assertCompared(run, requests);
+      if (leaseIds == Ids.BY_CLIENT) {
+        assertThat(MUST_OCCUR).allSatisfy(outcome -> assertThat(tally.of(outcome)).isPositive());
+      }
+    }
+  }
+
+  /// Uses a seed that follows from the commit, or the one of `-Dkvorum.seed`.
+  @Test
+  void newSeed_wholeScript_answersAsEtcd() throws Exception {
+    try (ServerPair servers = ServerPair.start()) {
+      DifferentialRun run = new DifferentialRun(Seeds.forThisRun(), Ids.BY_CLIENT, servers);
+
+      int requests = Integer.getInteger("kvorum.requests", 2_500);
+      Tally _ = run.run(requests);
+
+      assertCompared(run, requests);
+    }
+  }
+
+  /// Compares with the etcd of Debian. Many clients and scripts were written for its version.
+  @Test
+  void etcd34_wholeScript_answersAlikeBesideWhatChangedSince() throws Exception {
+    assumeTrue(Processes.find("etcd").isPresent(), "install etcd-server");
+    try (ServerPair servers = ServerPair.start(Program.ETCD_3_4, Program.KVORUM)) {
+      DifferentialRun run = new DifferentialRun(2, Ids.BY_CLIENT, servers);
+
+      Tally _ = run.run(4_000);
+
+      assertCompared(run, 4_000);
+    }
+  }
+
+  private static void assertCompared(DifferentialRun run, int wanted) {
+    System.out.printf("differential: %d requests compared%n", run.requests());
+    assertThat(run.requests()).isGreaterThanOrEqualTo(wanted);
+  }
+
+  /// The comparison must not report differences between two equal servers.
+  @Test
+  void twoEtcds_sameScript_doNotDiffer() throws Exception {
+    try (ServerPair servers = ServerPair.start(Program.ETCD, Program.ETCD)) {
+      DifferentialRun run = new DifferentialRun(Seeds.forThisRun(), Ids.BY_CLIENT, servers);
+
+      Tally _ = run.run(1_000);
+
+      assertThat(run.requests()).isGreaterThanOrEqualTo(1_000);
+    }
+  }
+}

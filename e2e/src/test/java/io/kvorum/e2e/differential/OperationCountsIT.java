@@ -1,0 +1,82 @@
+package io.kvorum.e2e.differential;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import com.google.protobuf.ByteString;
+import io.kvorum.e2e.EtcdBinaries;
+import io.kvorum.e2e.ServerProcess;
+import io.kvorum.proto.etcd.DeleteRangeRequest;
+import io.kvorum.proto.etcd.PutRequest;
+import io.kvorum.proto.etcd.RangeRequest;
+import io.kvorum.proto.etcd.RequestOp;
+import io.kvorum.proto.etcd.TxnRequest;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.junit.jupiter.api.Test;
+
+/// Compares the metrics that count executed operations (spec/operations.md §3).
+class OperationCountsIT {
+  private static final ByteString KEY = ByteString.copyFromUtf8("k");
+  private static final RangeRequest RANGE = RangeRequest.newBuilder().setKey(KEY).build();
+  private static final RequestOp RANGE_IN_TXN =
+      RequestOp.newBuilder().setRequestRange(RANGE).build();
+
+  /// Includes read-only transactions, which do not go through the log. No key is replaced or
+  /// deleted, because etcd then also counts the reads that it makes for watchers.
+  @Test
+  void readsAndWrites_alone_andInTransactions_areCountedAsInEtcd() throws Exception {
+    assumeTrue(EtcdBinaries.find("etcd").isPresent(), EtcdBinaries.SKIP_REASON);
+    try (ServerPair pair = ServerPair.start()) {
+      LockStep servers = new LockStep(pair, "operations that are counted");
+      Map<String, Integer> kvorumBefore = counts(pair.subjectProcess());
+      Map<String, Integer> etcdBefore = counts(pair.referenceProcess()); // with health checks
+      for (Command command :
+          List.of(
+              new Command.Put(put("k")),
+              new Command.Range(RANGE),
+              new Command.Range(RANGE.toBuilder().setSerializable(true).build()),
+              new Command.Range(RANGE.toBuilder().setRangeEnd(Keys.ZERO).build()),
+              new Command.RangeStream(RANGE),
+              txn(RANGE_IN_TXN),
+              txn(RANGE_IN_TXN, RANGE_IN_TXN),
+              txn(RANGE_IN_TXN, RequestOp.newBuilder().setRequestPut(put("other")).build()),
+              new Command.DeleteRange(DeleteRangeRequest.newBuilder().setKey(Keys.ZERO).build()))) {
+        servers.exchange(command);
+      }
+
+      Map<String, Integer> counted = since(kvorumBefore, counts(pair.subjectProcess()));
+
+      assertThat(counted).isEqualTo(since(etcdBefore, counts(pair.referenceProcess())));
+      assertThat(counted).containsEntry("etcd_mvcc_range_total", 8);
+    }
+  }
+
+  private static Map<String, Integer> since(
+      Map<String, Integer> before, Map<String, Integer> after) {
+    Map<String, Integer> added = new TreeMap<>(after);
+    before.forEach((name, count) -> added.merge(name, -count, Integer::sum));
+    return added;
+  }
+
+  private static PutRequest put(String key) {
+    return PutRequest.newBuilder().setKey(ByteString.copyFromUtf8(key)).build();
+  }
+
+  private static Command.Txn txn(RequestOp... operations) {
+    return new Command.Txn(TxnRequest.newBuilder().addAllSuccess(List.of(operations)).build());
+  }
+
+  private static Map<String, Integer> counts(ServerProcess server) throws Exception {
+
+    Map<String, Integer> counts = new TreeMap<>();
+    server
+        .get("/metrics")
+        .lines()
+        .filter(line -> line.matches("etcd_mvcc_(put|delete|range|txn)_total .*"))
+        .map(line -> line.split(" ", 2))
+        .forEach(sample -> counts.put(sample[0], Double.valueOf(sample[1]).intValue()));
+    return counts;
+  }
+}

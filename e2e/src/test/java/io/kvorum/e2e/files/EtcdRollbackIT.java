@@ -1,0 +1,92 @@
+package io.kvorum.e2e.files;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.kvorum.client.Client;
+import io.kvorum.e2e.EtcdBinaries;
+import io.kvorum.e2e.Processes;
+import io.kvorum.e2e.ServerKind;
+import io.kvorum.e2e.ServerProcess;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Starts etcd on the directories of a member, as the rollback of an image does (decision 41).
+@Timeout(300)
+class EtcdRollbackIT {
+  @TempDir private Path directory;
+
+  @BeforeEach
+  void requireEtcd() {
+    assumeTrue(EtcdBinaries.find("etcd").isPresent(), EtcdBinaries.SKIP_REASON);
+  }
+
+  /// Tries the current etcd, and the one on the PATH if there is one.
+  private void assertEtcdRefuses(Path home, String... flags) throws IOException {
+    for (Optional<Path> etcd : List.of(EtcdBinaries.find("etcd"), Processes.find("etcd"))) {
+      if (etcd.isPresent()) {
+        assertThatThrownBy(
+                () -> ServerProcess.start(List.of(etcd.get().toString()), home, flags).close())
+            .hasMessageContaining("server exited with status")
+            .hasMessageContaining("kvorum.wal");
+      }
+    }
+  }
+
+  private static void put(ServerProcess server) {
+    try (Client client = Client.of(server.endpoint())) {
+      var _ = client.kv().put("key", "value").join();
+    }
+  }
+
+  private static void assertHasKey(ServerProcess server) {
+    try (server;
+        Client client = Client.of(server.endpoint())) {
+      assertThat(client.kv().put("other", "value").join().getHeader().getRevision()).isEqualTo(3);
+    }
+  }
+
+  @Test
+  void separateLogDirectory_etcdStartedWithAndWithoutIt_refusesAndTheDataStays() throws Exception {
+    String walDir = "--wal-dir=" + directory.resolve("log");
+    try (ServerProcess member = ServerProcess.kvorum(directory, walDir)) {
+      put(member);
+      member.kill();
+
+      assertEtcdRefuses(directory, walDir);
+      assertEtcdRefuses(directory);
+
+      assertHasKey(member.restart());
+    }
+  }
+
+  @Test
+  void usedAndRestoredDirectories_etcdStarted_refusesAndTheDataStays() throws Exception {
+    Path restored = Files.createDirectory(directory.resolve("restored"));
+    String backup = directory.resolve("backup.db").toString();
+    try (ServerProcess member = ServerProcess.kvorum(directory)) {
+      put(member);
+      String etcdctl = EtcdBinaries.find("etcdctl").orElseThrow().toString();
+      Processes.run(
+          List.of(etcdctl, "--endpoints=" + member.endpoint(), "snapshot", "save", backup));
+      member.kill();
+      List<String> restore = ServerKind.restore();
+      restore.addAll(List.of(backup, "--data-dir=" + restored.resolve("default.etcd")));
+      Processes.run(restore);
+
+      assertEtcdRefuses(directory);
+      assertEtcdRefuses(restored);
+
+      assertHasKey(member.restart());
+      assertHasKey(ServerProcess.kvorum(restored));
+    }
+  }
+}

@@ -1,0 +1,121 @@
+package io.kvorum.e2e.snapshot;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.kvorum.client.Client;
+import io.kvorum.e2e.EtcdBinaries;
+import io.kvorum.e2e.Seeds;
+import io.kvorum.e2e.ServerKind;
+import io.kvorum.e2e.ServerProcess;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Moves the data of a Kvorum to an etcd, with the tools of etcd alone, and to another Kvorum, and
+/// compares the three.
+///
+/// `-Dkvorum.changes` sets the number of changes, and `-Dkvorum.seed` repeats a run.
+@Timeout(600)
+class SnapshotFilesIT {
+  private static final int CHANGES = Integer.getInteger("kvorum.changes", 20_000);
+  private static final int REQUESTS = 10_000;
+  private static final Pattern BLOB = Pattern.compile("\"blob\":\"([^\"]*)\"");
+
+  @TempDir private Path directory;
+
+  @Test
+  void kvorumWithHistory_savedAndRestoredIntoBoth_answersTheSame() throws Exception {
+    assumeTrue(EtcdBinaries.find("etcd").isPresent(), EtcdBinaries.SKIP_REASON);
+    long seed = Seeds.forThisRun();
+    Path file = directory.resolve("backup.db");
+    Path ofEtcd = Files.createDirectory(directory.resolve("etcd"));
+    Path ofKvorum = Files.createDirectory(directory.resolve("kvorum"));
+    try (ServerProcess kvorum = ServerProcess.kvorum(directory, "--bcrypt-cost=4");
+        RandomHistory source = new RandomHistory(kvorum, seed)) {
+      source.write(CHANGES);
+      String user = "--user=" + RandomHistory.ROOT + ":" + RandomHistory.PASSWORD;
+
+      assertThat(run("etcdctl", "--endpoints=" + kvorum.endpoint(), user, "snapshot", "save", file))
+          .contains("Snapshot saved at " + file, "Server version 3.7.0");
+      assertThat(run("etcdutl", "snapshot", "status", file, "-w", "json"))
+          .contains("\"revision\":" + source.head() + ",", "\"version\":\"3.7.0\"");
+      run("etcdutl", "snapshot", "restore", file, "--data-dir", ofEtcd.resolve("default.etcd"));
+      List<String> restore = ServerKind.restore();
+      restore.addAll(List.of(file.toString(), "--data-dir=" + ofKvorum.resolve("default.etcd")));
+      String _ = run(restore);
+
+      try (ServerProcess etcd = ServerProcess.start(ServerKind.ETCD.command(), ofEtcd);
+          RandomHistory first = new RandomHistory(etcd, seed);
+          ServerProcess another = ServerProcess.kvorum(ofKvorum);
+          RandomHistory second = new RandomHistory(another, seed)) {
+        first.logIn();
+        second.logIn();
+        for (int i = 0; i < REQUESTS; i++) {
+          RandomHistory.Question question = source.question(i);
+          assertThat(List.of(first.answer(question), second.answer(question)))
+              .as("seed %d, %s", seed, question)
+              .containsOnly(source.answer(question));
+        }
+      }
+    }
+  }
+
+  @Test
+  void backup_fetchedInJson_isRestored() throws Exception {
+    Path file = directory.resolve("backup.db");
+    try (ServerProcess kvorum = ServerProcess.kvorum(directory);
+        Client client = Client.of(kvorum.endpoint());
+        HttpClient http = HttpClient.newHttpClient();
+        OutputStream out = Files.newOutputStream(file)) {
+      var _ =
+          client.kv().put("large", "v".repeat(1_200_000)).join(); // more than the server buffers
+      HttpRequest request =
+          HttpRequest.newBuilder(URI.create(kvorum.httpUrl() + "/v3/maintenance/snapshot"))
+              .POST(BodyPublishers.ofString("{}"))
+              .build();
+
+      Matcher blobs = BLOB.matcher(http.send(request, BodyHandlers.ofString()).body());
+      while (blobs.find()) {
+        out.write(Base64.getDecoder().decode(blobs.group(1)));
+      }
+    }
+
+    List<String> restore = ServerKind.restore();
+    restore.addAll(List.of(file.toString(), "--data-dir=" + directory.resolve("restored")));
+    assertThat(run(restore)).contains("at revision 2", "watchers", "--bump-revision");
+  }
+
+  /// Runs one of etcd's programs, and returns its output.
+  private String run(String program, Object... arguments) throws IOException, InterruptedException {
+    List<String> command = new ArrayList<>();
+    command.add(EtcdBinaries.find(program).orElseThrow().toString());
+    for (Object argument : arguments) {
+      command.add(argument.toString());
+    }
+    return run(command);
+  }
+
+  private String run(List<String> command) throws IOException, InterruptedException {
+    Process process =
+        new ProcessBuilder(command).directory(directory.toFile()).redirectErrorStream(true).start();
+    String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+    assertThat(process.waitFor()).as("%s%n%s", command, output).isZero();
+    return output;
+  }
+}

@@ -1,0 +1,239 @@
+package io.kvorum.e2e.snapshot;
+
+import static io.kvorum.e2e.snapshot.CatchUpWorkload.GET_LAST;
+import static io.kvorum.e2e.snapshot.CatchUpWorkload.assertConverges;
+import static io.kvorum.e2e.snapshot.CatchUpWorkload.localRevision;
+import static io.kvorum.e2e.snapshot.CatchUpWorkload.put;
+import static io.kvorum.e2e.snapshot.CatchUpWorkload.writeWithout;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import io.grpc.stub.StreamObserver;
+import io.kvorum.e2e.cluster.Cluster;
+import io.kvorum.e2e.cluster.ClusterMember;
+import io.kvorum.proto.etcd.CompactionRequest;
+import io.kvorum.proto.etcd.WatchCreateRequest;
+import io.kvorum.proto.etcd.WatchGrpc;
+import io.kvorum.proto.etcd.WatchRequest;
+import io.kvorum.proto.etcd.WatchResponse;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/// A follower was away for so long that the leader no longer has the entries it misses.
+@Timeout(1200)
+class SnapshotIT {
+  private static final String INSTALLED = "installed snapshot";
+  private static final int WRITES = 200;
+
+  /// More entries than a leader sends to a member that does not answer.
+  private static final int MANY_WRITES = 1_200;
+
+  @TempDir private static Path directory;
+  private static Cluster cluster;
+  private ClusterMember follower;
+  private long installedBefore;
+
+  /// The last revision before the test.
+  private long start;
+
+  @BeforeAll
+  static void startCluster() throws Exception {
+    cluster = Cluster.start(directory, "--snapshot-catchup-entries=20");
+  }
+
+  @AfterAll
+  static void stopCluster() {
+    cluster.close();
+  }
+
+  @BeforeEach
+  void chooseFollower() throws Exception {
+    follower = cluster.followers().getFirst();
+    installedBefore = follower.countLogLines(INSTALLED);
+    start = put(cluster.leader(), "first", ByteString.EMPTY);
+  }
+
+  private void assertInstalled() throws IOException {
+    assertThat(follower.countLogLines(INSTALLED)).isGreaterThan(installedBefore);
+  }
+
+  @Test
+  void followerKilled_logDroppedMeanwhile_startsAndCatchesUpBySnapshot() throws Exception {
+    follower.kill();
+    long last = writeWithout(cluster, follower, WRITES, 100);
+
+    follower.restart();
+
+    assertConverges(cluster, last);
+    assertInstalled();
+    assertThat(follower.process().metric("etcd_network_snapshot_receive_success")).isPositive();
+    follower.restart();
+    assertConverges(cluster, last);
+  }
+
+  @Test
+  void memberAdded_withAnEmptyState_startsWithASnapshot() throws Exception {
+    ClusterMember leader = cluster.leader();
+    for (int i = 0; i < 50; i++) {
+      put(leader, "k" + i, ByteString.copyFromUtf8("v"));
+    }
+
+    ClusterMember joined = cluster.addMember("n4");
+    try {
+      joined.start();
+      joined.awaitHealthy();
+      assertThat(joined.countLogLines(INSTALLED)).isPositive();
+      assertConverges(cluster, put(leader, "last", ByteString.EMPTY));
+      joined.restart();
+      assertConverges(cluster, put(leader, "last", ByteString.EMPTY));
+    } finally {
+      cluster.removeMember(joined);
+      joined.close();
+    }
+  }
+
+  @Test
+  void followerPaused_withAWatchOpen_installsWhileServingAndTheWatchMissesNothing()
+      throws Exception {
+    BlockingQueue<WatchResponse> responses = watchFollower();
+    follower.pause();
+    long last = writeWithout(cluster, follower, MANY_WRITES, 100);
+
+    follower.resume();
+    CompletableFuture<Long> serializable = CompletableFuture.supplyAsync(() -> readUntil(last));
+    var linearizable = follower.kv().range(GET_LAST);
+
+    assertThat(linearizable.getKvs(0).getValue().toStringUtf8()).isEqualTo(Long.toString(last));
+    assertThat(serializable.get()).isPositive();
+    assertInstalled();
+    long next = start + 1;
+    while (next <= last) {
+      WatchResponse response = take(responses);
+      assertThat(response.getCanceled()).isFalse();
+      for (var event : response.getEventsList()) {
+        assertThat(event.getKv().getModRevision()).isEqualTo(next);
+        next++;
+      }
+    }
+    assertConverges(cluster, last);
+  }
+
+  /// Reads from this member until it shows revision `last`. Its revision must never fall.
+  private long readUntil(long last) {
+    long reads = 0;
+    long seen = 0;
+    while (seen < last) {
+      long revision = localRevision(follower);
+      assertThat(revision).isGreaterThanOrEqualTo(seen);
+      seen = revision;
+      reads++;
+    }
+    return reads;
+  }
+
+  @Test
+  void followerPaused_historyCompactedMeanwhile_theWatchIsCancelledAsCompacted() throws Exception {
+    BlockingQueue<WatchResponse> responses = watchFollower();
+    follower.pause();
+    long written = writeWithout(cluster, follower, MANY_WRITES, 100);
+    ClusterMember other = cluster.leader();
+    var _ = other.kv().compact(CompactionRequest.newBuilder().setRevision(written).build());
+    long last = writeWithout(cluster, follower, WRITES, 100);
+
+    follower.resume();
+
+    WatchResponse response = take(responses);
+    while (!response.getCanceled()) { // events before the cancellation
+      response = take(responses);
+    }
+    assertThat(response.getCompactRevision()).isEqualTo(written);
+    assertInstalled();
+    assertConverges(cluster, last);
+  }
+
+  @Test
+  void receiverKilled_duringTheTransfer_startsAgainAndCatchesUp() throws Exception {
+    long last = loadWithoutFollower();
+    for (int round = 0; round < 3; round++) {
+      follower.start();
+      awaitTransfer();
+      follower.kill();
+    }
+
+    follower.restart();
+
+    assertConverges(cluster, last);
+    assertInstalled();
+  }
+
+  @Test
+  void senderKilled_duringTheTransfer_theFollowerGetsItFromTheNextLeader() throws Exception {
+    long last = loadWithoutFollower();
+    ClusterMember leader = cluster.leader();
+    follower.start();
+    awaitTransfer();
+
+    leader.restart();
+    assertConverges(cluster, last);
+    assertInstalled();
+  }
+
+  private long loadWithoutFollower() throws Exception {
+    follower.kill();
+    return writeWithout(cluster, follower, 40, 1 << 20);
+  }
+
+  private void awaitTransfer() throws InterruptedException {
+    Path incoming = follower.dataDirectory().resolve("member/snap/incoming");
+    while (!Files.exists(incoming)) {
+      TimeUnit.MILLISECONDS.sleep(1);
+    }
+  }
+
+  private BlockingQueue<WatchResponse> watchFollower() throws InterruptedException {
+    BlockingQueue<WatchResponse> responses = new LinkedBlockingQueue<>();
+    StreamObserver<WatchRequest> requests =
+        WatchGrpc.newStub(follower.channel())
+            .watch(
+                new StreamObserver<>() {
+                  @Override
+                  public void onNext(WatchResponse response) {
+                    responses.add(response);
+                  }
+
+                  @Override
+                  public void onError(Throwable failure) {}
+
+                  @Override
+                  public void onCompleted() {}
+                });
+    requests.onNext(
+        WatchRequest.newBuilder()
+            .setCreateRequest(
+                WatchCreateRequest.newBuilder()
+                    .setKey(ByteString.copyFromUtf8("\0"))
+                    .setRangeEnd(ByteString.copyFromUtf8("\0"))
+                    .setStartRevision(start + 1))
+            .build());
+    assertThat(take(responses).getCreated()).isTrue();
+    return responses;
+  }
+
+  private static WatchResponse take(BlockingQueue<WatchResponse> responses)
+      throws InterruptedException {
+    WatchResponse response = responses.poll(60, TimeUnit.SECONDS);
+    assertThat(response).as("nothing came").isNotNull();
+    return response;
+  }
+}

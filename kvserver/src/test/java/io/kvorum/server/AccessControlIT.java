@@ -1,0 +1,298 @@
+package io.kvorum.server;
+
+import static io.kvorum.proto.auth.Permission.Type.READ;
+import static io.kvorum.proto.auth.Permission.Type.WRITE;
+import static io.kvorum.replica.auth.AuthRecords.may;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowableOfType;
+
+import com.google.protobuf.ByteString;
+import io.grpc.Channel;
+import io.grpc.Metadata;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.grpc.stub.AbstractStub;
+import io.grpc.stub.MetadataUtils;
+import io.kvorum.proto.auth.Permission;
+import io.kvorum.proto.etcd.AlarmRequest;
+import io.kvorum.proto.etcd.AlarmRequest.AlarmAction;
+import io.kvorum.proto.etcd.AlarmType;
+import io.kvorum.proto.etcd.AuthDisableRequest;
+import io.kvorum.proto.etcd.AuthEnableRequest;
+import io.kvorum.proto.etcd.AuthGrpc;
+import io.kvorum.proto.etcd.AuthGrpc.AuthBlockingStub;
+import io.kvorum.proto.etcd.AuthRoleAddRequest;
+import io.kvorum.proto.etcd.AuthRoleGetRequest;
+import io.kvorum.proto.etcd.AuthRoleGrantPermissionRequest;
+import io.kvorum.proto.etcd.AuthRoleRevokePermissionRequest;
+import io.kvorum.proto.etcd.AuthUserAddRequest;
+import io.kvorum.proto.etcd.AuthUserChangePasswordRequest;
+import io.kvorum.proto.etcd.AuthUserGrantRoleRequest;
+import io.kvorum.proto.etcd.AuthenticateRequest;
+import io.kvorum.proto.etcd.DeleteRangeRequest;
+import io.kvorum.proto.etcd.KVGrpc;
+import io.kvorum.proto.etcd.KVGrpc.KVBlockingStub;
+import io.kvorum.proto.etcd.LeaseGrantRequest;
+import io.kvorum.proto.etcd.LeaseGrpc;
+import io.kvorum.proto.etcd.MaintenanceGrpc;
+import io.kvorum.proto.etcd.PutRequest;
+import io.kvorum.proto.etcd.RangeRequest;
+import io.kvorum.proto.etcd.RequestOp;
+import io.kvorum.proto.etcd.TxnRequest;
+import io.kvorum.proto.etcd.WatchCreateRequest;
+import io.kvorum.proto.etcd.WatchGrpc;
+import io.kvorum.proto.etcd.WatchRequest;
+import io.kvorum.proto.etcd.WatchResponse;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/// Users and their rights on a real member (spec/api.md §3.7). Alice may read the key `a`, Bob may
+/// write the key `b`. Holes that other systems have had are named.
+@ParameterizedClass
+@EnumSource
+class AccessControlIT {
+  private static final long LEASE = 7;
+
+  private final ApiForm form;
+  @TempDir private Path directory;
+  private ServedMember member;
+  private Channel client;
+  private KVBlockingStub kv;
+
+  AccessControlIT(ApiForm form) {
+    this.form = form;
+  }
+
+  @BeforeEach
+  void start() throws Exception {
+    member = new ServedMember(directory, builder -> builder.bcryptCost(4));
+    client = member.channel(form);
+    kv = KVGrpc.newBlockingStub(client);
+    AuthBlockingStub auth = AuthGrpc.newBlockingStub(client);
+    for (String name : List.of("root", "alice", "bob")) {
+      var _ = auth.userAdd(AuthUserAddRequest.newBuilder().setName(name).setPassword(name).build());
+    }
+    addRole(auth, "reader", may(READ, "a", ""));
+    addRole(auth, "writer", may(WRITE, "b", ""));
+    var _ = auth.userGrantRole(grant("root", "root"));
+    var _ = auth.userGrantRole(grant("alice", "reader"));
+    var _ = auth.userGrantRole(grant("bob", "writer"));
+    var _ = auth.authEnable(AuthEnableRequest.getDefaultInstance());
+  }
+
+  @AfterEach
+  void stop() {
+    member.close();
+  }
+
+  private static void addRole(AuthBlockingStub auth, String name, Permission permission) {
+    var _ = auth.roleAdd(AuthRoleAddRequest.newBuilder().setName(name).build());
+    var _ =
+        auth.roleGrantPermission(
+            AuthRoleGrantPermissionRequest.newBuilder().setName(name).setPerm(permission).build());
+  }
+
+  private static AuthUserGrantRoleRequest grant(String user, String role) {
+    return AuthUserGrantRoleRequest.newBuilder().setUser(user).setRole(role).build();
+  }
+
+  private static ByteString bytes(String text) {
+    return ByteString.copyFromUtf8(text);
+  }
+
+  /// Logs in, and returns the headers for the calls of a user.
+  private Metadata as(String user) {
+    String token =
+        AuthGrpc.newBlockingStub(client)
+            .authenticate(AuthenticateRequest.newBuilder().setName(user).setPassword(user).build())
+            .getToken();
+    Metadata headers = new Metadata();
+    headers.put(Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER), token);
+    return headers;
+  }
+
+  private <S extends AbstractStub<S>> S as(String user, S stub) {
+    return stub.withInterceptors(MetadataUtils.newAttachHeadersInterceptor(as(user)));
+  }
+
+  private static void assertDenied(Runnable call) {
+    StatusRuntimeException refusal = catchThrowableOfType(StatusRuntimeException.class, call::run);
+
+    assertThat(refusal).as("a refusal").isNotNull();
+    assertThat(refusal.getStatus().getDescription()).isEqualTo("etcdserver: permission denied");
+  }
+
+  private static WatchRequest watch(String key, String rangeEnd) {
+    return WatchRequest.newBuilder()
+        .setCreateRequest(
+            WatchCreateRequest.newBuilder().setKey(bytes(key)).setRangeEnd(bytes(rangeEnd)))
+        .build();
+  }
+
+  /// GHSA-xg4h-6gfc-h4m8: etcd checked another range than the one that it watched.
+  @Test
+  void watchOfAllKeys_withTheRightForOne_isDenied() throws Exception {
+    try (OpenCall<WatchRequest, WatchResponse> watch =
+        new OpenCall<>(client, WatchGrpc.getWatchMethod(), as("alice"))) {
+      watch.send(watch("a", "\0"));
+      watch.send(watch("a", ""));
+
+      assertThat(watch.next().orElseThrow())
+          .extracting(
+              WatchResponse::getCreated, WatchResponse::getCanceled, WatchResponse::getWatchId)
+          .containsExactly(true, true, -1L);
+      assertThat(watch.next().orElseThrow().getCanceled()).isFalse();
+    }
+  }
+
+  @Test
+  void watch_rightRevoked_endsBeforeTheNextEvent() throws Exception {
+    KVBlockingStub root = as("root", kv);
+    PutRequest put = PutRequest.newBuilder().setKey(bytes("a")).build();
+    try (OpenCall<WatchRequest, WatchResponse> watch =
+        new OpenCall<>(client, WatchGrpc.getWatchMethod(), as("alice"))) {
+      watch.send(watch("a", ""));
+      assertThat(watch.next().orElseThrow().getCreated()).isTrue();
+      var _ = root.put(put);
+      assertThat(watch.next().orElseThrow().getEventsCount()).isEqualTo(1);
+
+      var _ =
+          as("root", AuthGrpc.newBlockingStub(client))
+              .roleRevokePermission(
+                  AuthRoleRevokePermissionRequest.newBuilder()
+                      .setRole("reader")
+                      .setKey(bytes("a"))
+                      .build());
+      var _ = root.put(put);
+
+      WatchResponse end = watch.next().orElseThrow();
+      assertThat(end.getCanceled()).isTrue();
+      assertThat(end.getCancelReason())
+          .isEqualTo("rpc error: code = PermissionDenied desc = etcdserver: permission denied");
+      assertThat(end.getEventsCount()).isZero();
+    }
+  }
+
+  /// Somebody else may have known the old password.
+  @Test
+  void watch_passwordChanged_ends() throws Exception {
+    try (OpenCall<WatchRequest, WatchResponse> watch =
+        new OpenCall<>(client, WatchGrpc.getWatchMethod(), as("alice"))) {
+      watch.send(watch("a", ""));
+      assertThat(watch.next().orElseThrow().getCreated()).isTrue();
+
+      var _ =
+          as("root", AuthGrpc.newBlockingStub(client))
+              .userChangePassword(
+                  AuthUserChangePasswordRequest.newBuilder()
+                      .setName("alice")
+                      .setPassword("new")
+                      .build());
+
+      assertThat(watch.next()).isEmpty();
+      assertThat(watch.end().getCode()).isEqualTo(Status.Code.UNAVAILABLE);
+      assertThat(watch.end().getDescription()).isEqualTo("etcdserver: invalid auth token");
+    }
+  }
+
+  /// CVE-2026-33343: etcd did not look into nested transactions.
+  @Test
+  void transaction_withAForeignKeyAnywhere_isDenied() {
+    KVBlockingStub alice = as("alice", kv);
+
+    for (TxnRequest txn : transactionsWith(reading("a"))) {
+      assertThat(alice.txn(txn).getHeader().getRevision()).isPositive();
+    }
+    for (RequestOp foreign : List.of(reading("b"), deleting("a"), putting(put("a")))) {
+      for (TxnRequest txn : transactionsWith(foreign)) {
+        assertDenied(() -> alice.txn(txn));
+      }
+    }
+  }
+
+  /// Returns transactions with this operation: in the branch that runs, in the other one, and in
+  /// nested transactions.
+  private static List<TxnRequest> transactionsWith(RequestOp operation) {
+    TxnRequest reached = TxnRequest.newBuilder().addSuccess(operation).build();
+    TxnRequest skipped = TxnRequest.newBuilder().addFailure(operation).build();
+    return List.of(
+        reached,
+        skipped,
+        TxnRequest.newBuilder().addSuccess(RequestOp.newBuilder().setRequestTxn(skipped)).build(),
+        TxnRequest.newBuilder().addFailure(RequestOp.newBuilder().setRequestTxn(reached)).build());
+  }
+
+  private static RequestOp reading(String key) {
+    return RequestOp.newBuilder()
+        .setRequestRange(RangeRequest.newBuilder().setKey(bytes(key)))
+        .build();
+  }
+
+  private static RequestOp deleting(String key) {
+    return RequestOp.newBuilder()
+        .setRequestDeleteRange(DeleteRangeRequest.newBuilder().setKey(bytes(key)))
+        .build();
+  }
+
+  private static RequestOp putting(PutRequest.Builder put) {
+    return RequestOp.newBuilder().setRequestPut(put).build();
+  }
+
+  private static PutRequest.Builder put(String key) {
+    return PutRequest.newBuilder().setKey(bytes(key));
+  }
+
+  /// etcd 21681: in transactions, it asked only for the right to write the key.
+  @Test
+  void put_showingTheOldPairOrUsingALeaseWithOtherKeys_needsMoreThanToWriteItsKey() {
+    var _ =
+        as("root", LeaseGrpc.newBlockingStub(client))
+            .leaseGrant(LeaseGrantRequest.newBuilder().setID(LEASE).setTTL(9_000).build());
+    var _ = as("root", kv).put(put("a").setLease(LEASE).build());
+    KVBlockingStub bob = as("bob", kv);
+
+    for (PutRequest.Builder put : List.of(put("b").setPrevKv(true), put("b").setLease(LEASE))) {
+      assertDenied(() -> bob.put(put.build()));
+      for (TxnRequest txn : transactionsWith(putting(put))) {
+        assertDenied(() -> bob.txn(txn));
+      }
+    }
+    for (TxnRequest txn : transactionsWith(putting(put("b")))) {
+      assertThat(bob.txn(txn).getSucceeded()).isTrue();
+    }
+  }
+
+  /// etcd 22386: while the store was full, everybody could delete keys and turn access control off.
+  @Test
+  void noSpaceLeft_whatFreesSpaceRequested_needsTheSameRights() {
+    var _ =
+        as("root", MaintenanceGrpc.newBlockingStub(client))
+            .alarm(
+                AlarmRequest.newBuilder()
+                    .setAction(AlarmAction.ACTIVATE)
+                    .setAlarm(AlarmType.NOSPACE)
+                    .build());
+    KVBlockingStub bob = as("bob", kv);
+    AuthBlockingStub authOfBob = as("bob", AuthGrpc.newBlockingStub(client));
+
+    assertDenied(() -> bob.deleteRange(deleting("a").getRequestDeleteRange()));
+    assertDenied(() -> authOfBob.authDisable(AuthDisableRequest.getDefaultInstance()));
+    assertThat(bob.deleteRange(deleting("b").getRequestDeleteRange()).getDeleted()).isZero();
+  }
+
+  @Test
+  void role_shownToItsUser_hasItsPermissions() {
+    List<Permission> permissions =
+        as("alice", AuthGrpc.newBlockingStub(client))
+            .roleGet(AuthRoleGetRequest.newBuilder().setRole("reader").build())
+            .getPermList();
+
+    assertThat(permissions).containsExactly(may(READ, "a", ""));
+  }
+}

@@ -1,0 +1,218 @@
+package io.kvorum.server;
+
+import static io.kvorum.proto.auth.Permission.Type.READWRITE;
+import static io.kvorum.replica.auth.AuthRecords.may;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowableOfType;
+
+import com.google.protobuf.ByteString;
+import io.grpc.Channel;
+import io.grpc.ClientInterceptors;
+import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.StatusRuntimeException;
+import io.grpc.TlsChannelCredentials;
+import io.grpc.netty.NettyChannelBuilder;
+import io.grpc.stub.MetadataUtils;
+import io.kvorum.proto.auth.UserAddOptions;
+import io.kvorum.proto.etcd.AuthEnableRequest;
+import io.kvorum.proto.etcd.AuthGrpc;
+import io.kvorum.proto.etcd.AuthGrpc.AuthBlockingStub;
+import io.kvorum.proto.etcd.AuthRoleAddRequest;
+import io.kvorum.proto.etcd.AuthRoleGrantPermissionRequest;
+import io.kvorum.proto.etcd.AuthUserAddRequest;
+import io.kvorum.proto.etcd.AuthUserGrantRoleRequest;
+import io.kvorum.proto.etcd.AuthenticateRequest;
+import io.kvorum.proto.etcd.KVGrpc;
+import io.kvorum.proto.etcd.PutRequest;
+import io.kvorum.server.config.MemberConfig.TlsConfig;
+import io.kvorum.server.tls.TestAuthority;
+import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// With `--client-cert-auth`, the common name of a certificate is the name of the user (spec/api.md
+/// §3.7). Alice may write the key `a`.
+class CertificateUsersIT {
+  @TempDir private Path directory;
+  private final List<ManagedChannel> channels = new ArrayList<>();
+  private TestAuthority authority;
+  private EmbeddedMember place;
+  private @Nullable KvorumServer member;
+
+  @BeforeEach
+  void createAuthority() throws Exception {
+    authority = new TestAuthority(directory.resolve("certificates"));
+    place = EmbeddedMember.in(directory, "alone");
+  }
+
+  /// Starts a member that accepts certificates of the authority.
+  private void start() throws Exception {
+    TlsConfig.KeyPair server = authority.issue("server", "127.0.0.1");
+    start(TlsOptions.of(server.certificate(), server.key()).withTrustedCa(authority.certificate()));
+  }
+
+  private void start(TlsOptions tls) throws Exception {
+    member =
+        place
+            .builder(List.of(place))
+            .listenClientUrls(URI.create("https://127.0.0.1:" + place.clientPort()))
+            .clientTls(tls.withClientCertAuth(true))
+            .start();
+    turnOn(AuthGrpc.newBlockingStub(connect("root")));
+  }
+
+  @AfterEach
+  void stop() {
+    channels.forEach(ManagedChannel::shutdownNow);
+    if (member != null) {
+      member.close();
+    }
+    assertThat(place.halts()).isEmpty();
+  }
+
+  private static void turnOn(AuthBlockingStub auth) {
+    for (String name : List.of("root", "alice")) {
+      var _ =
+          auth.userAdd(
+              AuthUserAddRequest.newBuilder()
+                  .setName(name)
+                  .setOptions(UserAddOptions.newBuilder().setNoPassword(true))
+                  .build());
+    }
+    var _ = auth.roleAdd(AuthRoleAddRequest.newBuilder().setName("writer").build());
+    var _ =
+        auth.roleGrantPermission(
+            AuthRoleGrantPermissionRequest.newBuilder()
+                .setName("writer")
+                .setPerm(may(READWRITE, "a", ""))
+                .build());
+    var _ =
+        auth.userGrantRole(
+            AuthUserGrantRoleRequest.newBuilder().setUser("alice").setRole("writer").build());
+    var _ =
+        auth.userGrantRole(
+            AuthUserGrantRoleRequest.newBuilder().setUser("root").setRole("root").build());
+    var _ = auth.authEnable(AuthEnableRequest.getDefaultInstance());
+  }
+
+  private Channel connect(String commonName) throws Exception {
+    TlsConfig.KeyPair own = authority.issue(commonName);
+    ManagedChannel channel =
+        NettyChannelBuilder.forAddress(
+                "127.0.0.1",
+                place.clientPort(),
+                TlsChannelCredentials.newBuilder()
+                    .trustManager(InsecureTrustManagerFactory.INSTANCE.getTrustManagers())
+                    .keyManager(own.certificate().toFile(), own.key().toFile())
+                    .build())
+            .build();
+    channels.add(channel);
+    return channel;
+  }
+
+  private static void put(Channel channel, String key) {
+    var _ =
+        KVGrpc.newBlockingStub(channel)
+            .put(PutRequest.newBuilder().setKey(ByteString.copyFromUtf8(key)).build());
+  }
+
+  private static String refusal(Channel channel, String key) {
+    return String.valueOf(
+        catchThrowableOfType(StatusRuntimeException.class, () -> put(channel, key))
+            .getStatus()
+            .getDescription());
+  }
+
+  @Test
+  void clients_withCertificates_haveTheRightsOfTheirUsers() throws Exception {
+    start();
+
+    put(connect("root"), "b");
+    put(connect("alice"), "a");
+
+    assertThat(refusal(connect("alice"), "b")).isEqualTo("etcdserver: permission denied");
+    assertThat(refusal(connect("stranger"), "a")).isEqualTo("etcdserver: permission denied");
+  }
+
+  /// The certificate belongs to the gateway then, and not to its client.
+  @Test
+  void callThroughAGateway_withTheGatewaysCertificate_isOfNobody() throws Exception {
+    start();
+    Metadata ofGateway = new Metadata();
+    ofGateway.put(Metadata.Key.of("grpcgateway-accept", Metadata.ASCII_STRING_MARSHALLER), "*/*");
+    Channel gateway =
+        ClientInterceptors.intercept(
+            connect("root"), MetadataUtils.newAttachHeadersInterceptor(ofGateway));
+
+    assertThat(refusal(gateway, "a")).isEqualTo("etcdserver: user name is empty");
+  }
+
+  /// The client has to know that its certificate does not count there.
+  @Test
+  void gateway_calledWithACertificate_refuses() throws Exception {
+    start();
+    URI uri = URI.create("https://127.0.0.1:" + place.clientPort() + "/v3/kv/range");
+    try (HttpClient http =
+        HttpClient.newBuilder().sslContext(authority.contextOf("alice")).build()) {
+      HttpResponse<String> answer =
+          http.send(
+              HttpRequest.newBuilder(uri).POST(HttpRequest.BodyPublishers.noBody()).build(),
+              HttpResponse.BodyHandlers.ofString());
+
+      assertThat(answer.version()).isEqualTo(HttpClient.Version.HTTP_2);
+      assertThat(answer.statusCode()).isEqualTo(400);
+      assertThat(answer.body())
+          .startsWith("CommonName of client sending a request against gateway");
+    }
+  }
+
+  /// Patroni and APISIX connect with such a certificate, and authenticate with a password.
+  @Test
+  void gateway_certificateWithoutCommonName_authorizesByToken() throws Exception {
+    start();
+    AuthBlockingStub root = AuthGrpc.newBlockingStub(connect("root"));
+    var _ = root.userAdd(AuthUserAddRequest.newBuilder().setName("bob").setPassword("pw").build());
+    var _ =
+        root.userGrantRole(
+            AuthUserGrantRoleRequest.newBuilder().setUser("bob").setRole("writer").build());
+    try (JsonChannel json =
+        new JsonChannel(
+            HttpClient.newBuilder().sslContext(authority.contextOf("")).build(),
+            "127.0.0.1:" + place.clientPort(),
+            "s")) {
+      Metadata headers = new Metadata();
+      headers.put(
+          Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER),
+          AuthGrpc.newBlockingStub(json)
+              .authenticate(
+                  AuthenticateRequest.newBuilder().setName("bob").setPassword("pw").build())
+              .getToken());
+      Channel bob =
+          ClientInterceptors.intercept(json, MetadataUtils.newAttachHeadersInterceptor(headers));
+
+      put(bob, "a");
+
+      assertThat(refusal(bob, "b")).isEqualTo("etcdserver: permission denied");
+      assertThat(refusal(json, "a")).isEqualTo("etcdserver: user name is empty");
+    }
+  }
+
+  /// With `--auto-tls`, a member accepts every certificate, even one that its owner has made.
+  @Test
+  void certificateWithTheNameOfRoot_checkedByNobody_identifiesNobody() throws Exception {
+    start(TlsOptions.selfSigned());
+
+    assertThat(refusal(connect("root"), "a")).isEqualTo("etcdserver: user name is empty");
+  }
+}

@@ -1,0 +1,47 @@
+package io.kvorum.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kvorum.client.Client;
+import io.kvorum.server.config.MemberConfig.TlsConfig;
+import io.kvorum.server.tls.TestAuthority;
+import io.netty.pkitesting.CertificateBuilder;
+import io.netty.pkitesting.CertificateBuilder.Algorithm;
+import java.net.URI;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/// The Java client retries the handshake that makes a member switch TLS engines (decision 44).
+@Timeout(300)
+class Ed25519ClientIT {
+  @Test
+  void javaClient_onlyItsKeyIsEd25519_firstCallSucceeds(@TempDir Path directory) throws Exception {
+    TestAuthority ca = new TestAuthority(directory.resolve("certificates"));
+    TlsConfig.KeyPair served = ca.issue("member", "127.0.0.1");
+    TlsConfig.KeyPair own =
+        ca.issue("client", new CertificateBuilder().algorithm(Algorithm.ed25519));
+    EmbeddedMember member = EmbeddedMember.in(directory, "alone");
+    String url = "https://127.0.0.1:" + member.clientPort();
+    try (KvorumServer _ =
+            member
+                .builder(List.of(member))
+                .listenClientUrls(URI.create(url))
+                .clientTls(
+                    TlsOptions.of(served.certificate(), served.key())
+                        .withTrustedCa(ca.certificate())
+                        .withClientCertAuth(true))
+                .start();
+        Client client =
+            Client.builder(url)
+                .callTimeout(Duration.ofMinutes(1))
+                .trustedAuthorities(ca.certificate())
+                .certificate(own.certificate(), own.key())
+                .build()) {
+      assertThat(client.kv().get("key").join().getCount()).isZero();
+    }
+  }
+}

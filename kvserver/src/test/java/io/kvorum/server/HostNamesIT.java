@@ -1,0 +1,104 @@
+package io.kvorum.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.kvorum.client.Client;
+import io.kvorum.server.config.MemberConfig.TlsConfig;
+import io.kvorum.server.tls.TestAuthority;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Host names that Go accepts and the JDK's URI parser and TLS stack do not.
+@Timeout(300)
+class HostNamesIT {
+  private static final String FIRST = "app_etcd_1";
+  private static final String SECOND = "app_etcd_2.app_default";
+  private static final String UNCERTIFIED = "other_host";
+
+  @Test
+  void namesWithUnderscores_usedWithTls_workForPeersAndClients(@TempDir Path directory)
+      throws Exception {
+    Files.writeString(
+        HostsFileJvm.hostsFile(directory),
+        "127.0.0.1 localhost %s %s %s\n".formatted(FIRST, SECOND, UNCERTIFIED));
+
+    HostsFileJvm.run(TlsCluster.class, directory);
+  }
+
+  /// Grows a cluster to two members, which takes an HTTP request, Raft messages and a snapshot.
+  static final class TlsCluster implements HostsFileJvm.Scenario {
+    @Override
+    public void run(Path directory) throws Exception {
+      TestAuthority authority = new TestAuthority(directory.resolve("certificates"));
+      TlsConfig.KeyPair keys = authority.issue("member", FIRST, "*.app_default", "127.0.0.1");
+      EmbeddedMember first = EmbeddedMember.in(directory, "first");
+      EmbeddedMember second = EmbeddedMember.in(directory, "second");
+      Map<String, List<URI>> cluster = new TreeMap<>();
+      cluster.put("first", List.of(uri(FIRST, first.peerPort())));
+
+      var _ = start(first, FIRST, authority, keys, cluster);
+      try (Client client = client(authority, url(FIRST, first.clientPort()))) {
+        var _ = client.kv().put("key", "value").join();
+        var _ = client.members().add(List.of(url(SECOND, second.peerPort()))).join();
+      }
+      cluster.put("second", List.of(uri(SECOND, second.peerPort())));
+      var _ = start(second, SECOND, authority, keys, cluster);
+
+      String unknown = url("unknown_host", second.clientPort());
+      try (Client client = client(authority, unknown, url(SECOND, second.clientPort()))) {
+        assertThat(client.kv().get("key").join().getCount()).isEqualTo(1);
+      }
+      try (Client client = client(authority, url(UNCERTIFIED, first.clientPort()))) {
+        assertThatThrownBy(() -> client.kv().get("key").join())
+            .hasMessageContaining("the server's certificate is not accepted")
+            .hasMessageContaining(UNCERTIFIED);
+      }
+    }
+
+    private static KvorumServer start(
+        EmbeddedMember member,
+        String host,
+        TestAuthority authority,
+        TlsConfig.KeyPair keys,
+        Map<String, List<URI>> cluster)
+        throws StartFailure {
+      TlsOptions tls = TlsOptions.of(keys.certificate(), keys.key());
+      return member
+          .builder(List.of(member))
+          .listenClientUrls(uri("127.0.0.1", member.clientPort()))
+          .advertiseClientUrls(uri(host, member.clientPort()))
+          .listenPeerUrls(uri("127.0.0.1", member.peerPort()))
+          .initialAdvertisePeerUrls(uri(host, member.peerPort()))
+          .initialCluster(cluster)
+          .existingCluster(cluster.size() > 1)
+          .electionTimeout(Duration.ofSeconds(1))
+          .clientTls(tls)
+          .peerTls(tls.withTrustedCa(authority.certificate()))
+          .start();
+    }
+
+    private static Client client(TestAuthority authority, String... urls) {
+      return Client.builder(urls)
+          .callTimeout(Duration.ofSeconds(60))
+          .trustedAuthorities(authority.certificate())
+          .build();
+    }
+
+    private static URI uri(String host, int port) {
+      return URI.create(url(host, port));
+    }
+
+    private static String url(String host, int port) {
+      return "https://" + host + ":" + port;
+    }
+  }
+}

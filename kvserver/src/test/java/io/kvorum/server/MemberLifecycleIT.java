@@ -1,0 +1,237 @@
+package io.kvorum.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
+
+import java.io.IOException;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Members start and stop inside a process that goes on. Whatever fails, they must not leave any
+/// thread, file, lock or socket behind.
+class MemberLifecycleIT {
+  private static final Duration PATIENCE = Duration.ofSeconds(60);
+
+  /// Threads that Netty, gRPC and the JDK keep for the whole process. The JDK has more in other
+  /// thread groups.
+  private static final List<String> OF_THE_PROCESS =
+      List.of("globalEventExecutor", "grpc-", "ForkJoinPool", "CompletableFuture");
+
+  @TempDir private Path directory;
+  private EmbeddedMember member;
+
+  @BeforeEach
+  void choosePorts() throws IOException {
+    member = EmbeddedMember.in(directory, "alone");
+  }
+
+  @AfterEach
+  void noFileIsLeftOpen() throws IOException {
+    assertThat(openFiles()).noneMatch(file -> file.startsWith(directory.toString()));
+    assertThat(member.halts()).isEmpty();
+  }
+
+  private Member start() throws StartFailure {
+    return start(new Lifetime(_ -> member.halts().add(1), () -> member.halts().add(0)));
+  }
+
+  private Member start(Lifetime lifetime) throws StartFailure {
+    return Member.start(member.config(List.of(member)), lifetime);
+  }
+
+  /// The threads of the process, and the number of event loops that have native handles.
+  private record Holdings(Set<Thread> threads, long eventLoops) {
+    static Holdings now() throws IOException {
+      return new Holdings(
+          liveThreads(), openFiles().stream().filter(file -> file.endsWith("[eventpoll]")).count());
+    }
+  }
+
+  private static Set<Thread> liveThreads() {
+    ThreadGroup own = Thread.currentThread().getThreadGroup();
+    return Thread.getAllStackTraces().keySet().stream()
+        .filter(thread -> own.equals(thread.getThreadGroup()))
+        .filter(thread -> OF_THE_PROCESS.stream().noneMatch(thread.getName()::contains))
+        .collect(Collectors.toSet());
+  }
+
+  /// The files and other targets of all file descriptors of the process.
+  private static List<String> openFiles() throws IOException {
+    List<String> open = new ArrayList<>();
+    try (Stream<Path> descriptors = Files.list(Path.of("/proc/self/fd"))) {
+      for (Path descriptor : descriptors.toList()) {
+        if (Files.isSymbolicLink(descriptor)) { // the descriptor that listed them is closed by now
+          open.add(Files.readSymbolicLink(descriptor).toString());
+        }
+      }
+    }
+    return open;
+  }
+
+  private static void assertNothingIsLeftSince(Holdings before) throws Exception {
+    assertThreadsHaveEndedSince(before.threads());
+    assertThat(Holdings.now().eventLoops()).isLessThanOrEqualTo(before.eventLoops());
+  }
+
+  private static void assertThreadsHaveEndedSince(Set<Thread> before) throws InterruptedException {
+    for (Thread thread : liveThreads()) {
+      if (!before.contains(thread)) {
+        assertThat(thread.join(PATIENCE)).as("%s ends", thread).isTrue();
+      }
+    }
+  }
+
+  private enum Fault {
+    NONE,
+    /// The start fails right after this part was added.
+    START,
+    /// The part is closed, but then throws an exception.
+    CLOSE
+  }
+
+  /// Has a fault at one of the parts, counted from 1.
+  private final class FaultyLifetime extends Lifetime {
+    private final Fault fault;
+    private final int faulty;
+    private int parts;
+
+    FaultyLifetime(Fault fault, int faulty) {
+      super(_ -> member.halts().add(1), () -> member.halts().add(0));
+      this.fault = fault;
+      this.faulty = faulty;
+    }
+
+    @Override
+    <T extends AutoCloseable> T add(T part) {
+      parts++;
+      boolean isFaulty = parts == faulty;
+      super.add(
+          () -> {
+            part.close();
+            if (isFaulty && fault == Fault.CLOSE) {
+              throw new IOException("cannot close " + part);
+            }
+          });
+      if (isFaulty && fault == Fault.START) {
+        throw new IllegalStateException("cannot go on after " + part);
+      }
+      return part;
+    }
+  }
+
+  /// Starts and stops a member without a fault, and returns how many parts it has.
+  private int countParts() throws StartFailure {
+    FaultyLifetime lifetime = new FaultyLifetime(Fault.NONE, 0);
+    start(lifetime).close();
+    return lifetime.parts;
+  }
+
+  @Test
+  void start_failsAfterEachPartInTurn_leavesNothing() throws Exception {
+    int parts = countParts();
+    Holdings before = Holdings.now();
+
+    for (int part = 1; part <= parts; part++) {
+      FaultyLifetime lifetime = new FaultyLifetime(Fault.START, part);
+      assertThatThrownBy(() -> start(lifetime)).hasMessageStartingWith("cannot go on after");
+      assertNothingIsLeftSince(before);
+    }
+  }
+
+  @Test
+  void close_eachPartFailsInTurn_closesAllOthers() throws Exception {
+    int parts = countParts();
+    Holdings before = Holdings.now();
+
+    for (int part = 1; part <= parts; part++) {
+      Member running = start(new FaultyLifetime(Fault.CLOSE, part));
+      assertThatThrownBy(running::close)
+          .satisfies(failure -> assertThat(failure.getSuppressed()).hasSize(1));
+      assertNothingIsLeftSince(before);
+    }
+  }
+
+  @Test
+  void clientPortIsTaken_started_leavesNothing() throws Exception {
+    countParts();
+
+    try (ServerSocket _ = new ServerSocket(member.clientPort())) {
+      assertStartFails(String.valueOf(member.clientPort()));
+    }
+  }
+
+  @Test
+  void peerPortIsTaken_started_leavesNothing() throws Exception {
+    countParts();
+
+    try (ServerSocket _ = new ServerSocket(member.peerPort())) {
+      assertStartFails(String.valueOf(member.peerPort()));
+    }
+  }
+
+  @Test
+  void dataDirectoryIsInUse_started_leavesTheOtherMemberAlone() throws Exception {
+    try (Member _ = start()) {
+      assertStartFails(member.data().toString());
+    }
+  }
+
+  /// A process that embeds a member may stop waiting for the other members.
+  @Test
+  void otherMemberIsAbsent_startIsInterrupted_leavesNothing() throws Exception {
+    EmbeddedMember joining = EmbeddedMember.in(directory, "joining");
+    EmbeddedMember absent = EmbeddedMember.in(directory, "absent");
+    Set<Thread> before = liveThreads();
+
+    CompletableFuture<Throwable> failure = new CompletableFuture<>();
+    try (ServerSocket dialled = new ServerSocket(absent.peerPort())) {
+      Thread starter =
+          Thread.ofPlatform()
+              .start(
+                  () ->
+                      failure.complete(
+                          catchThrowable(() -> joining.start(List.of(joining, absent)))));
+      while (asksOverHttp(dialled)) {
+        // First it asks over HTTP whether the cluster knows it already. Then it sends messages of
+        // Raft.
+      }
+      starter.interrupt();
+
+      assertThat(failure.get(PATIENCE.toSeconds(), TimeUnit.SECONDS))
+          .isInstanceOf(StartFailure.class)
+          .hasMessage("interrupted while joining the cluster");
+    }
+
+    assertThreadsHaveEndedSince(before);
+    assertThat(joining.halts()).isEmpty();
+  }
+
+  private static boolean asksOverHttp(ServerSocket dialled) throws IOException {
+    try (Socket connection = dialled.accept()) {
+      return connection.getInputStream().read() == 'G';
+    }
+  }
+
+  private void assertStartFails(String where) throws Exception {
+    Holdings before = Holdings.now();
+
+    assertThatThrownBy(() -> start()).isInstanceOf(StartFailure.class).hasMessageContaining(where);
+
+    assertNothingIsLeftSince(before);
+  }
+}

@@ -1,0 +1,254 @@
+package io.kvorum.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kvorum.client.Client;
+import io.kvorum.server.config.MemberConfig.TlsConfig;
+import io.kvorum.server.tls.TestAuthority;
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Clusters whose members have encrypted peer URLs, or such at which nobody can connect to them.
+@Timeout(300)
+class PeerUrlsIT {
+  @TempDir private Path directory;
+  private final Map<EmbeddedMember, KvorumServer> running = new HashMap<>();
+  private EmbeddedMember first;
+  private EmbeddedMember second;
+
+  @BeforeEach
+  void choosePorts() throws IOException {
+    first = EmbeddedMember.in(directory, "first");
+    second = EmbeddedMember.in(directory, "second");
+  }
+
+  @AfterEach
+  void stop() {
+    running.values().forEach(KvorumServer::close);
+    running.keySet().forEach(member -> assertThat(member.halts()).isEmpty());
+  }
+
+  private static KvorumServerBuilder builder(EmbeddedMember member) {
+    return member.builder(List.of(member));
+  }
+
+  private void start(EmbeddedMember member, KvorumServerBuilder builder) throws StartFailure {
+    running.put(member, builder.start());
+  }
+
+  /// Starts members that need each other to become ready.
+  private void startTogether(Map<EmbeddedMember, KvorumServerBuilder> builders) throws Exception {
+    try (ExecutorService starters = Executors.newCachedThreadPool()) {
+      Map<EmbeddedMember, Future<KvorumServer>> starting = new HashMap<>();
+      builders.forEach((member, builder) -> starting.put(member, starters.submit(builder::start)));
+      for (Map.Entry<EmbeddedMember, Future<KvorumServer>> one : starting.entrySet()) {
+        running.put(one.getKey(), one.getValue().get(120, TimeUnit.SECONDS));
+      }
+    }
+  }
+
+  private void stop(EmbeddedMember member) {
+    Objects.requireNonNull(running.remove(member)).close();
+  }
+
+  private static Client clientOf(EmbeddedMember member) {
+    return Client.of("http://127.0.0.1:" + member.clientPort());
+  }
+
+  private static void put(EmbeddedMember at, String value) {
+    try (Client client = clientOf(at)) {
+      var _ = client.kv().put("key", value).join();
+    }
+  }
+
+  private static String get(EmbeddedMember at) {
+    try (Client client = clientOf(at)) {
+      return client.kv().get("key").join().getKvs(0).getValue().toStringUtf8();
+    }
+  }
+
+  private static String deadUrl() throws IOException {
+    return "http://127.0.0.1:" + Ports.free();
+  }
+
+  private static Map.Entry<String, List<URI>> entry(EmbeddedMember member, String url) {
+    return Map.entry(member.name(), List.of(URI.create(url)));
+  }
+
+  @Test
+  void memberAtADeadUrl_takesPartInACluster() throws Exception {
+    EmbeddedMember hidden = EmbeddedMember.in(directory, "hidden");
+    String dead = deadUrl();
+    var initial =
+        Map.ofEntries(
+            entry(first, first.peerUrl()), entry(second, second.peerUrl()), entry(hidden, dead));
+
+    startTogether(
+        Map.of(
+            first,
+            builder(first).initialCluster(initial),
+            second,
+            builder(second).initialCluster(initial),
+            hidden,
+            builder(hidden).initialCluster(initial).initialAdvertisePeerUrls(URI.create(dead))));
+
+    put(hidden, "from the hidden member");
+    assertThat(get(first)).isEqualTo("from the hidden member");
+    stop(first);
+    put(second, "with the vote of the hidden member");
+    assertThat(get(hidden)).isEqualTo("with the vote of the hidden member");
+  }
+
+  @Test
+  void memberAtADeadUrl_joins_getsTheDataAsASnapshot() throws Exception {
+    start(first, builder(first));
+    put(first, "old");
+    String dead = deadUrl();
+    try (Client client = clientOf(first)) {
+      var _ = client.members().add(List.of(dead)).join();
+    }
+
+    start(
+        second,
+        builder(second)
+            .initialCluster(Map.ofEntries(entry(first, first.peerUrl()), entry(second, dead)))
+            .initialAdvertisePeerUrls(URI.create(dead))
+            .existingCluster(true));
+
+    assertThat(get(second)).isEqualTo("old");
+    put(second, "new");
+    assertThat(get(first)).isEqualTo("new");
+  }
+
+  @Test
+  void encryptedUrls_memberJoins_getsTheData() throws Exception {
+    joinAt(encrypted(first.peerPort()), encrypted(second.peerPort()));
+  }
+
+  @Test
+  void encryptedSocketFiles_memberJoins_getsTheData() throws Exception {
+    joinAt("unixs://" + directory.resolve("a.sock"), "unixs://" + directory.resolve("b.sock"));
+  }
+
+  private void joinAt(String ofFirst, String ofSecond) throws Exception {
+    TlsOptions certificates = certificates();
+    start(
+        first,
+        atUrl(first, ofFirst)
+            .peerTls(certificates)
+            .initialCluster(Map.ofEntries(entry(first, ofFirst))));
+    put(first, "old");
+    try (Client client = clientOf(first)) {
+      var _ = client.members().add(List.of(ofSecond)).join();
+    }
+
+    start(
+        second,
+        atUrl(second, ofSecond)
+            .peerTls(certificates)
+            .initialCluster(Map.ofEntries(entry(first, ofFirst), entry(second, ofSecond)))
+            .existingCluster(true));
+
+    assertThat(get(second)).isEqualTo("old");
+    put(second, "new");
+    assertThat(get(first)).isEqualTo("new");
+    assertThat(metricsOf(second)).contains("kvorum_certificate_expiry_days{endpoint=\"peer\"} ");
+  }
+
+  @Test
+  void membersThatMakeTheirCertificates_formACluster() throws Exception {
+    String ofFirst = encrypted(first.peerPort());
+    String ofSecond = encrypted(second.peerPort());
+    var initial = Map.ofEntries(entry(first, ofFirst), entry(second, ofSecond));
+
+    startTogether(
+        Map.of(
+            first, atUrl(first, ofFirst).peerTls(TlsOptions.selfSigned()).initialCluster(initial),
+            second,
+                atUrl(second, ofSecond).peerTls(TlsOptions.selfSigned()).initialCluster(initial)));
+
+    put(first, "value");
+    assertThat(get(second)).isEqualTo("value");
+  }
+
+  private static KvorumServerBuilder atUrl(EmbeddedMember member, String peerUrl) {
+    return builder(member).listenPeerUrls(URI.create(peerUrl));
+  }
+
+  private static String metricsOf(EmbeddedMember member) throws Exception {
+    URI uri = URI.create("http://127.0.0.1:" + member.clientPort() + "/metrics");
+    try (HttpClient http = HttpClient.newHttpClient()) {
+      return http.send(HttpRequest.newBuilder(uri).build(), HttpResponse.BodyHandlers.ofString())
+          .body();
+    }
+  }
+
+  /// The members are restarted and their URLs are changed one after the other.
+  @Test
+  void runningCluster_isSwitchedToEncryptedUrls() throws Exception {
+    List<EmbeddedMember> both = List.of(first, second);
+    startTogether(Map.of(first, first.builder(both), second, second.builder(both)));
+    TlsOptions certificates = certificates();
+    Map<EmbeddedMember, String> encrypted =
+        Map.of(first, encrypted(Ports.free()), second, encrypted(Ports.free()));
+
+    for (Map.Entry<EmbeddedMember, String> one : encrypted.entrySet()) {
+      EmbeddedMember member = one.getKey();
+      stop(member);
+      start(
+          member,
+          builder(member)
+              .peerTls(certificates)
+              .listenPeerUrls(URI.create(member.peerUrl()), URI.create(one.getValue())));
+      changeUrls(member, member.peerUrl(), one.getValue());
+    }
+    encrypted.forEach(PeerUrlsIT::changeUrls);
+    for (Map.Entry<EmbeddedMember, String> one : encrypted.entrySet()) {
+      stop(one.getKey());
+      start(one.getKey(), atUrl(one.getKey(), one.getValue()).peerTls(certificates));
+    }
+
+    put(first, "encrypted");
+    assertThat(get(second)).isEqualTo("encrypted");
+  }
+
+  private static void changeUrls(EmbeddedMember member, String... urls) {
+    try (Client client = clientOf(member)) {
+      long id =
+          client.members().list().join().getMembersList().stream()
+              .filter(known -> known.getName().equals(member.name()))
+              .findFirst()
+              .orElseThrow()
+              .getID();
+      var _ = client.members().update(id, List.of(urls)).join();
+    }
+  }
+
+  private static String encrypted(int port) {
+    return "https://127.0.0.1:" + port;
+  }
+
+  /// All members here use the same certificate.
+  private TlsOptions certificates() throws Exception {
+    TestAuthority authority = new TestAuthority(directory.resolve("certificates"));
+    TlsConfig.KeyPair issued = authority.issue("member", "127.0.0.1", "localhost");
+    return TlsOptions.of(issued.certificate(), issued.key()).withTrustedCa(authority.certificate());
+  }
+}

@@ -1,0 +1,252 @@
+package io.kvorum.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import io.grpc.Metadata;
+import io.grpc.Status;
+import io.grpc.stub.AbstractStub;
+import io.grpc.stub.MetadataUtils;
+import io.kvorum.proto.election.ElectionGrpc;
+import io.kvorum.proto.election.LeaderRequest;
+import io.kvorum.proto.election.LeaderResponse;
+import io.kvorum.proto.etcd.AuthEnableRequest;
+import io.kvorum.proto.etcd.AuthGrpc;
+import io.kvorum.proto.etcd.AuthGrpc.AuthBlockingStub;
+import io.kvorum.proto.etcd.AuthRoleAddRequest;
+import io.kvorum.proto.etcd.AuthUserAddRequest;
+import io.kvorum.proto.etcd.AuthUserChangePasswordRequest;
+import io.kvorum.proto.etcd.AuthUserGrantRoleRequest;
+import io.kvorum.proto.etcd.AuthenticateRequest;
+import io.kvorum.proto.etcd.KVGrpc;
+import io.kvorum.proto.etcd.PutRequest;
+import io.kvorum.proto.etcd.WatchCreateRequest;
+import io.kvorum.proto.etcd.WatchGrpc;
+import io.kvorum.proto.etcd.WatchRequest;
+import io.kvorum.proto.etcd.WatchResponse;
+import io.kvorum.replica.command.Requester;
+import io.kvorum.server.auth.SignedTokens;
+import io.kvorum.server.config.MemberConfig.TokenKind;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Optional;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/// Streams whose credentials stop being valid end with `UNAVAILABLE`, the status after which etcd's
+/// clients authenticate again and resume (spec/api.md §3.7).
+class ReauthenticationIT {
+  private static final ByteString KEY = ByteString.copyFromUtf8("election/1");
+  private static final String NO_USER = "etcdserver: user name is empty";
+  private static final String OUTDATED = "etcdserver: revision of auth store is old";
+
+  @TempDir private Path directory;
+  private ServedMember member;
+  private AuthBlockingStub auth;
+
+  @BeforeEach
+  void start() throws Exception {
+    Path secret = Files.writeString(directory.resolve("secret"), "signs the tokens of this test");
+    member =
+        new ServedMember(
+            directory,
+            builder ->
+                builder.bcryptCost(4).jwtTokens(JwtOptions.of("HS256").withPrivateKey(secret)));
+    auth = AuthGrpc.newBlockingStub(member.channel());
+    var _ = auth.userAdd(AuthUserAddRequest.newBuilder().setName("root").setPassword("pw").build());
+    var _ =
+        auth.userGrantRole(
+            AuthUserGrantRoleRequest.newBuilder().setUser("root").setRole("root").build());
+  }
+
+  @AfterEach
+  void stop() {
+    member.close();
+  }
+
+  @Test
+  void watch_authEnabled_endsAndCanBeResumed() throws Exception {
+    long missed;
+    try (var watch = watchStream(new Metadata())) {
+      create(watch, 0);
+
+      enableAuth();
+      missed = put(authenticate());
+
+      assertRetryable(watch, NO_USER);
+    }
+    try (var resumed = watchStream(authenticate())) {
+      create(resumed, missed);
+
+      assertThat(resumed.next().orElseThrow().getEvents(0).getKv().getModRevision())
+          .isEqualTo(missed);
+    }
+  }
+
+  @Test
+  void twoWatchersOnOneStream_passwordChanged_neitherGetsAnotherEvent() throws Exception {
+    enableAuth();
+    try (var watch = watchStream(authenticate())) {
+      create(watch, 0);
+      create(watch, 0);
+
+      resetPassword();
+      var _ = put(authenticate());
+
+      assertRetryable(watch, OUTDATED);
+    }
+  }
+
+  @Test
+  void watch_tokenOutdatedByAnUnrelatedChange_continuesButCreatesNoWatchers() throws Exception {
+    enableAuth();
+    try (var watch = watchStream(authenticate())) {
+      create(watch, 0);
+
+      var _ =
+          with(authenticate(), auth).roleAdd(AuthRoleAddRequest.newBuilder().setName("r").build());
+      watch.send(createRequest(0));
+      assertThat(watch.next().orElseThrow().getCancelReason()).endsWith(OUTDATED);
+      var _ = put(authenticate());
+
+      assertThat(watch.next().orElseThrow().getEventsCount()).isEqualTo(1);
+    }
+  }
+
+  @Test
+  void createRequest_rightAfterAuthEnable_endsTheStreamInsteadOfBeingDenied() throws Exception {
+    try (var watch = watchStream(new Metadata())) {
+      create(watch, 0);
+
+      enableAuth();
+      watch.send(createRequest(0));
+
+      assertRetryable(watch, NO_USER);
+    }
+  }
+
+  @Test
+  void goClient_tokenOutdatedRightAfterItWasIssued_isToldToRetry() throws Exception {
+    enableAuth();
+    Metadata headers = asGoClient(authenticate());
+    var _ =
+        with(authenticate(), auth).roleAdd(AuthRoleAddRequest.newBuilder().setName("r").build());
+
+    try (var watch = watchStream(headers)) {
+      watch.send(createRequest(0));
+
+      assertRetryable(watch, OUTDATED);
+    }
+  }
+
+  /// The second case is a token from another issuer, with a longer TTL than the member's.
+  @ParameterizedTest
+  @ValueSource(longs = {-120, 86_400})
+  void goClient_fixedOutdatedToken_isDenied(long issuedInSeconds) throws Exception {
+    enableAuth();
+    long issuedAt = Instant.now().getEpochSecond() + issuedInSeconds;
+    var kind =
+        new TokenKind.Signed(
+            "HS256",
+            Optional.empty(),
+            Optional.of(directory.resolve("secret")),
+            Duration.ofMinutes(5));
+    String token =
+        SignedTokens.start(kind, () -> issuedAt).issue(new Requester.User("root", 1)).orElseThrow();
+
+    try (var watch = watchStream(asGoClient(headersWith(token)))) {
+      watch.send(createRequest(0));
+
+      assertThat(watch.next().orElseThrow().getCancelReason()).endsWith(OUTDATED);
+    }
+  }
+
+  @Test
+  void observe_passwordChanged_endsWithRetryableStatus() throws Exception {
+    enableAuth();
+    var _ = put(authenticate());
+    try (OpenCall<LeaderRequest, LeaderResponse> observe =
+        new OpenCall<>(member.channel(), ElectionGrpc.getObserveMethod(), authenticate())) {
+      observe.send(LeaderRequest.newBuilder().setName(ByteString.copyFromUtf8("election")).build());
+      assertThat(observe.next().orElseThrow().getKv().getKey()).isEqualTo(KEY);
+
+      resetPassword();
+      var _ = put(authenticate());
+
+      assertRetryable(observe, OUTDATED);
+    }
+  }
+
+  private static void assertRetryable(OpenCall<?, ?> call, String reason) throws Exception {
+    assertThat(call.next()).isEmpty();
+    assertThat(call.end().getCode()).isEqualTo(Status.Code.UNAVAILABLE);
+    assertThat(call.end().getDescription()).isEqualTo(reason);
+  }
+
+  private OpenCall<WatchRequest, WatchResponse> watchStream(Metadata headers) {
+    return new OpenCall<>(member.channel(), WatchGrpc.getWatchMethod(), headers);
+  }
+
+  private static WatchRequest createRequest(long startRevision) {
+    return WatchRequest.newBuilder()
+        .setCreateRequest(
+            WatchCreateRequest.newBuilder().setKey(KEY).setStartRevision(startRevision))
+        .build();
+  }
+
+  private static void create(OpenCall<WatchRequest, WatchResponse> watch, long startRevision)
+      throws Exception {
+    watch.send(createRequest(startRevision));
+    assertThat(watch.next().orElseThrow().getCanceled()).isFalse();
+  }
+
+  private void enableAuth() {
+    var _ = auth.authEnable(AuthEnableRequest.getDefaultInstance());
+  }
+
+  /// Sets the same password again, as configuration management tools do.
+  private void resetPassword() {
+    var _ =
+        with(authenticate(), auth)
+            .userChangePassword(
+                AuthUserChangePasswordRequest.newBuilder()
+                    .setName("root")
+                    .setPassword("pw")
+                    .build());
+  }
+
+  private long put(Metadata headers) {
+    return with(headers, KVGrpc.newBlockingStub(member.channel()))
+        .put(PutRequest.newBuilder().setKey(KEY).build())
+        .getHeader()
+        .getRevision();
+  }
+
+  private Metadata authenticate() {
+    return headersWith(
+        auth.authenticate(
+                AuthenticateRequest.newBuilder().setName("root").setPassword("pw").build())
+            .getToken());
+  }
+
+  private static Metadata headersWith(String token) {
+    Metadata headers = new Metadata();
+    headers.put(Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER), token);
+    return headers;
+  }
+
+  private static Metadata asGoClient(Metadata headers) {
+    headers.put(Metadata.Key.of("client-api-version", Metadata.ASCII_STRING_MARSHALLER), "3.7");
+    return headers;
+  }
+
+  private static <S extends AbstractStub<S>> S with(Metadata headers, S stub) {
+    return stub.withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers));
+  }
+}

@@ -1,0 +1,211 @@
+package io.kvorum.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kvorum.backup.BackupRestore;
+import io.kvorum.backup.DigestRule;
+import io.kvorum.backup.TestBackup;
+import io.kvorum.raft.log.LogOptions;
+import io.kvorum.replica.data.Foundation;
+import io.kvorum.server.config.InitialCluster;
+import io.kvorum.server.config.MemberConfig.TlsConfig;
+import io.kvorum.server.tls.TestAuthority;
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/// A member that its peers reject says why, and what to do about it.
+class RejectedMemberIT {
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
+
+  @TempDir private Path directory;
+  private final List<Thread> running = new ArrayList<>();
+  private final List<StartFailure> failures = new CopyOnWriteArrayList<>();
+  private HttpClient http = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+  private String scheme = "http";
+  private EmbeddedMember a;
+  private EmbeddedMember b;
+  private List<EmbeddedMember> cluster;
+
+  @BeforeEach
+  void choosePorts() throws IOException {
+    a = EmbeddedMember.in(directory, "a");
+    b = EmbeddedMember.in(directory, "b");
+    cluster = List.of(a, b);
+  }
+
+  @AfterEach
+  void close() throws InterruptedException {
+    http.shutdownNow();
+    stopAll();
+  }
+
+  private void stopAll() throws InterruptedException {
+    running.forEach(Thread::interrupt);
+    for (Thread thread : running) {
+      thread.join();
+    }
+    running.clear();
+  }
+
+  /// Runs members until [#stopAll], whether or not they join.
+  private void start(EmbeddedMember... members) {
+    for (EmbeddedMember member : members) {
+      running.add(Thread.ofPlatform().start(() -> run(member.builder(cluster))));
+    }
+  }
+
+  private void run(KvorumServerBuilder member) {
+    try (KvorumServer _ = member.start()) {
+      new CountDownLatch(1).await();
+    } catch (StartFailure e) {
+      failures.add(e);
+    } catch (InterruptedException stopped) {
+      // The test is done with this member.
+    }
+  }
+
+  private void restore(EmbeddedMember member, String value) throws Exception {
+    Path file = new TestBackup(4096).created(2, "key", value).writeTo(directory.resolve("backup"));
+    String members =
+        cluster.stream()
+            .map(each -> each.name() + "=" + each.peerUrl())
+            .collect(Collectors.joining(","));
+    InitialCluster initial =
+        new InitialCluster(new TreeMap<>(), InitialCluster.State.NEW, "etcd-cluster")
+            .withMembers(members)
+            .orElseThrow();
+    var target =
+        new BackupRestore.Target(
+            Foundation.ofFounder(member.name(), initial.members(), initial.token()),
+            member.data(),
+            Optional.empty());
+    var _ =
+        new BackupRestore(file, DigestRule.DEMANDED, 0, target)
+            .run(LogOptions.defaults(System::nanoTime), _ -> {});
+  }
+
+  /// Polls `/readyz?verbose` until it has this status, and returns the body.
+  private String awaitReadyz(EmbeddedMember member, int status, String text)
+      throws InterruptedException {
+    URI uri = URI.create(scheme + "://127.0.0.1:" + member.clientPort() + "/readyz?verbose");
+    long deadlineNanos = System.nanoTime() + TIMEOUT.toNanos();
+    String last = "no response";
+    while (System.nanoTime() < deadlineNanos) {
+      try {
+        HttpResponse<String> response =
+            http.send(HttpRequest.newBuilder(uri).build(), HttpResponse.BodyHandlers.ofString());
+        last = response.body();
+        if (response.statusCode() == status && last.contains(text)) {
+          return last;
+        }
+      } catch (IOException e) {
+        last = e.toString();
+      }
+      TimeUnit.MILLISECONDS.sleep(50);
+    }
+    AssertionError error = new AssertionError("member " + member.name() + " responded: " + last);
+    failures.forEach(error::addSuppressed);
+    throw error;
+  }
+
+  @Test
+  void memberWithAReplacedStore_started_hasCauseAndRemedyInReadyz() throws Exception {
+    restore(a, "1");
+    restore(b, "1");
+    start(a, b);
+    var _ = awaitReadyz(a, 200, "ok");
+    var _ = awaitReadyz(b, 200, "ok");
+    stopAll();
+    Files.move(b.data(), directory.resolve("lost"));
+    restore(b, "1");
+
+    start(a, b);
+
+    assertThat(awaitReadyz(b, 503, "store replaced"))
+        .contains("[-]membership failed", "remove this member");
+  }
+
+  @Test
+  void differentBackups_restored_rejectEachOtherUntilOneIsRestoredAgain() throws Exception {
+    restore(a, "1");
+    restore(b, "2");
+
+    start(a, b);
+
+    assertThat(awaitReadyz(a, 503, "different backup")).contains("from the same file");
+    assertThat(awaitReadyz(b, 503, "different backup")).contains("from the same file");
+
+    Thread second = running.removeLast();
+    second.interrupt();
+    second.join();
+    Files.move(b.data(), directory.resolve("wrong"));
+    restore(b, "1");
+    start(b);
+    var _ = awaitReadyz(a, 200, "ok");
+    var _ = awaitReadyz(b, 200, "ok");
+  }
+
+  @Test
+  void memberThatGotItsStateFromASnapshot_peerFromAnotherBackup_rejectsIt() throws Exception {
+    EmbeddedMember empty = EmbeddedMember.in(directory, "empty");
+    cluster = List.of(a, b, empty);
+    restore(a, "1");
+    restore(b, "2");
+    start(empty, a);
+    var _ = awaitReadyz(empty, 200, "ok");
+    Thread first = running.removeLast();
+    first.interrupt();
+    first.join();
+
+    start(b);
+
+    assertThat(awaitReadyz(b, 503, "different backup")).contains("from the same file");
+
+    stopAll();
+    start(empty, b);
+
+    assertThat(awaitReadyz(b, 503, "different backup")).contains("from the same file");
+  }
+
+  @ParameterizedTest
+  @EnumSource(TestAuthority.Engine.class)
+  void rejectedMemberWithTls_clientOffersHttp2Too_hasTheCauseInReadyz(TestAuthority.Engine engine)
+      throws Exception {
+    TestAuthority ca = new TestAuthority(directory.resolve("ca"), engine);
+    TlsConfig.KeyPair keys = ca.issue("b", "127.0.0.1");
+    http.shutdownNow();
+    http = HttpClient.newBuilder().sslContext(ca.contextOf("client")).build();
+    scheme = "https";
+    KvorumServerBuilder withTls =
+        b.builder(cluster)
+            .listenClientUrls(URI.create("https://127.0.0.1:" + b.clientPort()))
+            .clientTls(TlsOptions.of(keys.certificate(), keys.key()));
+    restore(a, "1");
+    restore(b, "2");
+
+    start(a);
+    running.add(Thread.ofPlatform().start(() -> run(withTls)));
+
+    assertThat(awaitReadyz(b, 503, "different backup")).contains("from the same file");
+  }
+}

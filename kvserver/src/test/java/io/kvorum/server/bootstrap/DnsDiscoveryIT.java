@@ -1,0 +1,138 @@
+package io.kvorum.server.bootstrap;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.kvorum.client.SrvRecord;
+import io.kvorum.server.EmbeddedMember;
+import io.kvorum.server.KvorumServer;
+import io.kvorum.server.KvorumServerBuilder;
+import io.kvorum.server.config.InitialCluster;
+import io.kvorum.server.config.MemberConfig;
+import java.net.URI;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import javax.naming.NameNotFoundException;
+import javax.naming.NamingException;
+import org.junit.jupiter.api.Test;
+
+/// The member `a` at 127.0.0.1:2380 looks for its cluster.
+class DnsDiscoveryIT {
+  private static final String PLAIN = "_etcd-server._tcp.example.com";
+  private static final String ENCRYPTED = "_etcd-server-ssl._tcp.example.com";
+  private static final SrvRecord OWN = new SrvRecord("localhost", 2380);
+  private static final SrvRecord SECOND = new SrvRecord("127.0.0.2", 2380);
+  private static final SrvRecord THIRD = new SrvRecord("127.0.0.1", 2381);
+
+  private final Map<String, List<SrvRecord>> records = new TreeMap<>();
+  private final KvorumServerBuilder member =
+      KvorumServer.builder()
+          .name("a")
+          .initialAdvertisePeerUrls(URI.create("http://127.0.0.1:2380"))
+          .initialClusterToken("t")
+          .discoverySrv("example.com", "");
+
+  private NavigableSet<SrvRecord> lookUp(String name) throws NamingException {
+    if (!records.containsKey(name)) {
+      throw new NameNotFoundException("DNS name not found");
+    }
+    return new TreeSet<>(records.get(name));
+  }
+
+  private InitialCluster find() throws DiscoveryFailure {
+    MemberConfig.Identity identity = EmbeddedMember.resolve(member).identity();
+    return DnsDiscovery.find(
+        identity, (MemberConfig.Discovery.Dns) identity.discovery(), this::lookUp);
+  }
+
+  private void assertRefused(String message) {
+    assertThatThrownBy(this::find)
+        .isInstanceOf(DiscoveryFailure.class)
+        .hasMessageContaining(message);
+  }
+
+  @Test
+  void recordsOfHttpMembers_found_areTheClusterWithItsToken() throws Exception {
+    records.put(PLAIN, List.of(SECOND, OWN, THIRD));
+
+    InitialCluster cluster = find();
+
+    assertThat(cluster)
+        .hasToString("0=http://127.0.0.1:2381,1=http://127.0.0.2:2380,a=http://localhost:2380");
+    assertThat(cluster.token()).isEqualTo("t");
+  }
+
+  @Test
+  void recordsOfHttpsMembers_found_areTheCluster() throws Exception {
+    records.put(ENCRYPTED, List.of(SECOND, OWN));
+    member.initialAdvertisePeerUrls(URI.create("https://127.0.0.1:2380"));
+
+    assertThat(find()).hasToString("0=https://127.0.0.2:2380,a=https://localhost:2380");
+  }
+
+  @Test
+  void recordsOfBothServices_found_areOneCluster() throws Exception {
+    records.put(PLAIN, List.of(OWN));
+    records.put(ENCRYPTED, List.of(SECOND));
+
+    assertThat(find()).hasToString("0=https://127.0.0.2:2380,a=http://localhost:2380");
+  }
+
+  @Test
+  void serviceName_given_isAppendedToBothServices() throws Exception {
+    records.put("_etcd-server-blue._tcp.example.com", List.of(OWN));
+    member.discoverySrv("example.com", "blue");
+
+    assertThat(find()).hasToString("a=http://localhost:2380");
+  }
+
+  // An operator who publishes records for both schemes lists this member twice.
+  @Test
+  void ownRecordForBothSchemes_found_onlyTheAdvertisedSchemeIsUsed() throws Exception {
+    records.put(PLAIN, List.of(OWN));
+    records.put(ENCRYPTED, List.of(OWN));
+
+    assertThat(find()).hasToString("a=http://localhost:2380");
+  }
+
+  @Test
+  void memberWhoseNameIsANumber_found_sharesItWithNobody() throws Exception {
+    records.put(PLAIN, List.of(OWN, SECOND));
+    member.name("0");
+
+    assertThat(find()).hasToString("0=http://localhost:2380,1=http://127.0.0.2:2380");
+  }
+
+  @Test
+  void recordsWithoutThisMember_areRefused() {
+    records.put(PLAIN, List.of(SECOND));
+
+    assertRefused("cannot find local etcd member \"a\" in SRV records");
+  }
+
+  @Test
+  void ownRecordOnlyForTheOtherScheme_isRefused() {
+    records.put(ENCRYPTED, List.of(OWN));
+
+    assertRefused(
+        "bootstrap at https://localhost:2380 from DNS for _etcd-server-ssl has scheme mismatch with"
+            + " expected peer http://127.0.0.1:2380");
+  }
+
+  @Test
+  void noRecords_areRefused() {
+    assertRefused("error querying DNS SRV records for _etcd-server: " + PLAIN);
+  }
+
+  @Test
+  void recordText_read_hasHostAndPort() {
+    assertThat(SrvRecord.parse("10 60 2380 n1.example.com."))
+        .contains(new SrvRecord("n1.example.com", 2380));
+    assertThat(SrvRecord.parse("0 0 0 .")).isEmpty();
+    assertThat(SrvRecord.parse("0 0 70000 n1.")).isEmpty();
+    assertThat(SrvRecord.parse("0 0 n1.")).isEmpty();
+  }
+}

@@ -1,0 +1,137 @@
+package io.kvorum.server.gateway;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.StreamObserver;
+import io.kvorum.proto.etcd.KVGrpc;
+import io.kvorum.proto.etcd.PutRequest;
+import io.kvorum.proto.etcd.PutResponse;
+import io.kvorum.proto.etcd.WatchGrpc;
+import io.kvorum.proto.etcd.WatchRequest;
+import io.kvorum.proto.etcd.WatchResponse;
+import io.kvorum.replica.membership.ListenUrl;
+import io.kvorum.server.config.MemberConfig;
+import io.kvorum.server.net.ClientPort;
+import io.kvorum.server.net.ListenPoint;
+import io.kvorum.server.net.NettyEventLoops;
+import io.kvorum.server.net.PortLimits;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.UnaryOperator;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/// What a handler learns about its call, and the client about its handler.
+class GatewayCallIT {
+  private static final int PATIENCE_SECONDS = 30;
+
+  private final NettyEventLoops loops = NettyEventLoops.start(1);
+  private final CompletableFuture<Long> sentBeforeTheEnd = new CompletableFuture<>();
+  private ClientPort port;
+
+  private static final class Failing extends KVGrpc.KVImplBase {
+    @Override
+    public void put(PutRequest request, StreamObserver<PutResponse> answers) {
+      throw new IllegalStateException("a fault for a test");
+    }
+  }
+
+  /// Sends answers as long as the call is ready for them.
+  private final class Endless extends WatchGrpc.WatchImplBase {
+    private long sent; // owned by the event loop
+
+    @Override
+    public StreamObserver<WatchRequest> watch(StreamObserver<WatchResponse> answers) {
+      var call = (ServerCallStreamObserver<WatchResponse>) answers;
+      call.setOnCancelHandler(() -> sentBeforeTheEnd.complete(sent));
+      call.setOnReadyHandler(
+          () -> {
+            while (call.isReady()) {
+              call.onNext(WatchResponse.newBuilder().setWatchId(sent++).build());
+            }
+          });
+      return new StreamObserver<>() {
+        @Override
+        public void onNext(WatchRequest request) {}
+
+        @Override
+        public void onError(Throwable failure) {}
+
+        @Override
+        public void onCompleted() {}
+      };
+    }
+  }
+
+  @BeforeEach
+  void open() throws Exception {
+    ListenPoint.GrpcCalls calls =
+        new ListenPoint.GrpcCalls(
+            List.of(new Failing().bindService(), new Endless().bindService()),
+            List.of(),
+            List.of(),
+            UnaryOperator.identity());
+    PortLimits limits =
+        new PortLimits(
+            100,
+            64L << 20,
+            100,
+            1 << 20,
+            new MemberConfig.KeepAlive(Duration.ofSeconds(5), Duration.ofHours(2), Duration.ZERO),
+            false,
+            Duration.ofSeconds(10),
+            Duration.ofMillis(300));
+    ListenUrl url = new ListenUrl(ListenUrl.Scheme.HTTP, "127.0.0.1", 0, "http://127.0.0.1:0");
+    port =
+        ClientPort.open(
+            limits,
+            loops,
+            Optional.empty(),
+            List.of(new ListenPoint(url, calls, new Gateway(calls, () -> false))));
+  }
+
+  @AfterEach
+  void close() {
+    port.close();
+    loops.close();
+  }
+
+  private Socket post(String path) throws IOException {
+    InetSocketAddress address = (InetSocketAddress) port.addresses().getFirst();
+    Socket socket = new Socket(address.getAddress(), address.getPort());
+    String request =
+        "POST " + path + " HTTP/1.1\r\nHost: h\r\nConnection: close\r\nContent-Length: 0\r\n\r\n";
+    socket.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
+    return socket;
+  }
+
+  @Test
+  void handler_fails_clientGetsAnError() throws Exception {
+    try (Socket socket = post("/v3/kv/put")) {
+      assertThat(new String(socket.getInputStream().readAllBytes(), StandardCharsets.US_ASCII))
+          .startsWith("HTTP/1.1 500 ")
+          .endsWith("{\"code\":2,\"message\":\"Application error processing RPC\"}");
+    }
+  }
+
+  /// The handler pauses while the client reads nothing, and stops when it has gone.
+  @Test
+  void client_readsALittleAndLeaves_handlerIsTold() throws Exception {
+    try (Socket socket = post("/v3/watch")) {
+      InputStream answers = socket.getInputStream();
+      answers.skipNBytes(100_000);
+    }
+
+    assertThat(sentBeforeTheEnd.get(PATIENCE_SECONDS, TimeUnit.SECONDS)).isPositive();
+  }
+}

@@ -1,0 +1,339 @@
+package io.kvorum.server.lease;
+
+import static io.kvorum.replica.kv.TxnRequests.bytes;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.grpc.Status;
+import io.grpc.stub.StreamObserver;
+import io.kvorum.lease.KeepAliveResult;
+import io.kvorum.lease.LeaseId;
+import io.kvorum.lease.ListedLease;
+import io.kvorum.lease.TimeToLiveResult;
+import io.kvorum.proto.etcd.LeaseGrantRequest;
+import io.kvorum.proto.etcd.LeaseGrantResponse;
+import io.kvorum.proto.etcd.LeaseGrpc;
+import io.kvorum.proto.etcd.LeaseGrpc.LeaseBlockingStub;
+import io.kvorum.proto.etcd.LeaseKeepAliveRequest;
+import io.kvorum.proto.etcd.LeaseKeepAliveResponse;
+import io.kvorum.proto.etcd.LeaseLeasesRequest;
+import io.kvorum.proto.etcd.LeaseLeasesResponse;
+import io.kvorum.proto.etcd.LeaseRevokeRequest;
+import io.kvorum.proto.etcd.LeaseRevokeResponse;
+import io.kvorum.proto.etcd.LeaseStatus;
+import io.kvorum.proto.etcd.LeaseTimeToLiveRequest;
+import io.kvorum.proto.etcd.LeaseTimeToLiveResponse;
+import io.kvorum.replica.auth.AuthRecords;
+import io.kvorum.replica.command.Rejection;
+import io.kvorum.replica.lease.LeaseFailure;
+import io.kvorum.replica.proto.command.LogCommand;
+import io.kvorum.server.lease.ScriptedLessor.Asked;
+import io.kvorum.server.rpc.Calls;
+import io.kvorum.server.rpc.ServedStore;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.Future;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// spec/api.md §3.4 and §8 cases 37 to 40.
+class LeaseServiceIT {
+  @TempDir Path directory;
+  private ServedStore served;
+  private LeaseBlockingStub leases;
+
+  @BeforeEach
+  void serve() throws Exception {
+    served = ServedStore.in(directory.resolve("db"));
+    leases = LeaseGrpc.newBlockingStub(served.channel());
+  }
+
+  @AfterEach
+  void stop() {
+    served.close();
+  }
+
+  @Test
+  void leaseLimitReached_grant_isRejectedWithoutAProposal() {
+    served.hasTooManyLeases = true;
+
+    assertThatThrownBy(() -> leases.leaseGrant(LeaseGrantRequest.newBuilder().setTTL(60).build()))
+        .hasMessageStartingWith("RESOURCE_EXHAUSTED: kvorum: too many leases");
+    assertThat(served.commands.proposed()).isEmpty();
+  }
+
+  @Test
+  void grantWithoutId_proposed_hasPositiveIdAndAtLeastTheMinimumTtl() {
+    served.commands.apply(LeaseGrantResponse.newBuilder().setID(9).setTTL(2).build(), 4);
+
+    LeaseGrantResponse response =
+        leases.leaseGrant(LeaseGrantRequest.newBuilder().setTTL(-3).build());
+
+    LeaseGrantRequest logged = served.commands.proposed().getFirst().getLeaseGrant();
+    assertThat(logged.getID()).isPositive();
+    assertThat(logged.getTTL()).isEqualTo(ServedStore.MIN_TTL_SECONDS);
+    assertThat(response.getID()).isEqualTo(9);
+    assertThat(response.getTTL()).isEqualTo(2);
+    assertThat(response.getHeader()).isEqualTo(served.headers.at(4));
+    assertThat(response.getError()).isEmpty();
+  }
+
+  /// Case 37.
+  @Test
+  void grantWithNegativeId_proposed_keepsIdAndTtl() {
+    served.commands.apply(LeaseGrantResponse.getDefaultInstance(), 4);
+    LeaseGrantRequest request =
+        LeaseGrantRequest.newBuilder().setID(Long.MIN_VALUE).setTTL(9_000_000_000L).build();
+
+    leases.leaseGrant(request);
+
+    assertThat(served.commands.proposed())
+        .containsExactly(LogCommand.newBuilder().setLeaseGrant(request).build());
+  }
+
+  /// Case 38.
+  @Test
+  void grantWithTooLargeTtlOrUsedId_rejected_failsWithTheReason() {
+    served.commands.reject(new Rejection.LeaseTtlTooLarge(9_000_000_001L));
+    assertThat(
+            Calls.failureOf(
+                    () ->
+                        leases.leaseGrant(
+                            LeaseGrantRequest.newBuilder().setTTL(9_000_000_001L).build()))
+                .getDescription())
+        .isEqualTo("etcdserver: too large lease TTL");
+    served.commands.reject(new Rejection.LeaseExists(new LeaseId(7)));
+    assertThat(
+            Calls.failureOf(
+                    () ->
+                        leases.leaseGrant(
+                            LeaseGrantRequest.newBuilder().setID(7).setTTL(5).build()))
+                .getDescription())
+        .isEqualTo("etcdserver: lease already exists");
+  }
+
+  @Test
+  void revoke_applied_hasHeader() {
+    served.commands.apply(LeaseRevokeResponse.getDefaultInstance(), 6);
+
+    LeaseRevokeResponse response =
+        leases.leaseRevoke(LeaseRevokeRequest.newBuilder().setID(7).build());
+
+    assertThat(response.getHeader()).isEqualTo(served.headers.at(6));
+  }
+
+  @Test
+  void keepAlives_answeredOutOfOrder_areSentInOrder() {
+    KeepAlives stream = new KeepAlives();
+    stream.ask(7);
+    stream.ask(8);
+    stream.ask(9);
+    Asked<KeepAliveResult> first = served.lessor.next();
+    Asked<KeepAliveResult> second = served.lessor.next();
+    Asked<KeepAliveResult> third = served.lessor.next();
+
+    third.answer(new KeepAliveResult.Renewed(90));
+    second.answer(new KeepAliveResult.NotFound());
+    first.answer(new KeepAliveResult.Renewed(70));
+
+    assertThat(stream.next()).isEqualTo(response(7, 70, 1));
+    assertThat(stream.next()).as("case 39").isEqualTo(response(8, 0, 1));
+    assertThat(stream.next()).isEqualTo(response(9, 90, 1));
+    stream.requests.onCompleted();
+    assertThat(stream.next()).isEqualTo(Status.OK);
+  }
+
+  /// A revoke at the same time then has a newer revision, and the client knows which came first.
+  @Test
+  void keepAlive_answered_hasTheRevisionFromBeforeTheRenewal() {
+    KeepAlives stream = new KeepAlives();
+    long before = served.put("a", "1");
+    stream.ask(7);
+    Asked<KeepAliveResult> asked = served.lessor.next();
+
+    served.put("a", "2");
+    asked.answer(new KeepAliveResult.Renewed(70));
+
+    assertThat(stream.next()).isEqualTo(response(7, 70, before));
+  }
+
+  /// etcd's clients do this in `KeepAliveOnce`: they send one request, half-close the stream and
+  /// then wait for the answer.
+  @Test
+  void keepAlive_clientHalfClosesBeforeTheAnswer_endsAfterIt() {
+    KeepAlives stream = new KeepAlives();
+    stream.ask(7);
+    stream.requests.onCompleted();
+
+    served.lessor.<KeepAliveResult>next().answer(new KeepAliveResult.Renewed(70));
+
+    assertThat(stream.next()).isEqualTo(response(7, 70, 1));
+    assertThat(stream.next()).isEqualTo(Status.OK);
+  }
+
+  @Test
+  void keepAlive_lessorFails_endsTheStream() {
+    KeepAlives stream = new KeepAlives();
+    stream.ask(7);
+
+    served.lessor.<KeepAliveResult>next().fail(LeaseFailure.NO_LEADER);
+
+    assertThat(((Status) stream.next()).getDescription()).isEqualTo("etcdserver: no leader");
+  }
+
+  @Test
+  void manyKeepAlives_sentAtOnce_areAllAnswered() {
+    KeepAlives stream = new KeepAlives();
+    int count = 3 * KeepAliveStream.MAX_OPEN_REQUESTS;
+    for (int i = 1; i <= count; i++) {
+      stream.ask(i);
+    }
+
+    for (int i = 1; i <= count; i++) {
+      Asked<KeepAliveResult> asked = served.lessor.next();
+      assertThat(asked.about()).isEqualTo(new LeaseId(i));
+      asked.answer(new KeepAliveResult.Renewed(5));
+    }
+
+    for (int i = 1; i <= count; i++) {
+      assertThat(stream.next()).isEqualTo(response(i, 5, 1));
+    }
+  }
+
+  @Test
+  void timeToLive_leaseAlive_hasRemainingTimeAndKeys() throws Exception {
+    Future<LeaseTimeToLiveResponse> answer =
+        Calls.start(
+            () ->
+                leases.leaseTimeToLive(
+                    LeaseTimeToLiveRequest.newBuilder().setID(7).setKeys(true).build()));
+    Asked<TimeToLiveResult> asked = served.lessor.next();
+
+    long revision = served.lease(7, "b", "a");
+    asked.answer(new TimeToLiveResult.Alive(41, 60));
+
+    assertThat(asked.about()).isEqualTo(new LeaseId(7));
+    assertThat(answer.get())
+        .isEqualTo(
+            LeaseTimeToLiveResponse.newBuilder()
+                .setHeader(served.headers.at(revision))
+                .setID(7)
+                .setTTL(41)
+                .setGrantedTTL(60)
+                .addKeys(bytes("a"))
+                .addKeys(bytes("b"))
+                .build());
+  }
+
+  @Test
+  void timeToLive_leaseRevokedBeforeItsKeysAreRead_isAbsent() throws Exception {
+    Future<LeaseTimeToLiveResponse> response =
+        Calls.start(
+            () ->
+                leases.leaseTimeToLive(
+                    LeaseTimeToLiveRequest.newBuilder().setID(7).setKeys(true).build()));
+
+    served.lessor.<TimeToLiveResult>next().answer(new TimeToLiveResult.Alive(41, 60));
+
+    assertThat(response.get().getTTL()).isEqualTo(-1);
+    assertThat(response.get().getGrantedTTL()).isZero();
+  }
+
+  /// Cases 39 and 40.
+  @Test
+  void timeToLive_leaseAbsent_isMinusOneWithoutGrantedTtl() throws Exception {
+    Future<LeaseTimeToLiveResponse> answer =
+        Calls.start(
+            () -> leases.leaseTimeToLive(LeaseTimeToLiveRequest.newBuilder().setID(7).build()));
+
+    served.lessor.<TimeToLiveResult>next().answer(new TimeToLiveResult.NotFound());
+
+    assertThat(answer.get())
+        .isEqualTo(
+            LeaseTimeToLiveResponse.newBuilder()
+                .setHeader(served.headers.at(1))
+                .setID(7)
+                .setTTL(-1)
+                .build());
+  }
+
+  /// The leader may have turned access control on before this member has applied that.
+  @Test
+  void timeToLive_accessControlTurnedOnByTheLeader_isNotShownToEverybody() throws Exception {
+    served.applyBeforeReads = () -> served.apply(new AuthRecords()::store);
+    Future<Status> answer =
+        Calls.start(
+            () ->
+                Calls.failureOf(
+                    () ->
+                        leases.leaseTimeToLive(
+                            LeaseTimeToLiveRequest.newBuilder().setID(7).setKeys(true).build())));
+
+    served.lessor.<TimeToLiveResult>next().answer(new TimeToLiveResult.Alive(41, 60));
+
+    assertThat(answer.get().getDescription()).isEqualTo("etcdserver: user name is empty");
+  }
+
+  @Test
+  void leases_listed_areOrderedByDeadline() throws Exception {
+    Future<LeaseLeasesResponse> answer =
+        Calls.start(() -> leases.leaseLeases(LeaseLeasesRequest.getDefaultInstance()));
+
+    Asked<List<ListedLease>> asked = served.lessor.next();
+    long revision = served.put("a", "1");
+    asked.answer(
+        List.of(new ListedLease(new LeaseId(-1), 70), new ListedLease(new LeaseId(9), 30)));
+
+    assertThat(answer.get().getLeasesList())
+        .containsExactly(
+            LeaseStatus.newBuilder().setID(9).build(), LeaseStatus.newBuilder().setID(-1).build());
+    assertThat(answer.get().getHeader()).isEqualTo(served.headers.at(revision));
+  }
+
+  private LeaseKeepAliveResponse response(long id, long ttlSeconds, long revision) {
+    return LeaseKeepAliveResponse.newBuilder()
+        .setHeader(served.headers.at(revision))
+        .setID(id)
+        .setTTL(ttlSeconds)
+        .build();
+  }
+
+  private final class KeepAlives implements StreamObserver<LeaseKeepAliveResponse> {
+    private final BlockingQueue<Object> arrived = new LinkedBlockingQueue<>();
+    private final StreamObserver<LeaseKeepAliveRequest> requests =
+        LeaseGrpc.newStub(served.channel()).leaseKeepAlive(this);
+
+    void ask(long lease) {
+      requests.onNext(LeaseKeepAliveRequest.newBuilder().setID(lease).build());
+    }
+
+    /// Returns the next response, or the status if the stream has ended.
+    Object next() {
+      try {
+        return arrived.poll(20, TimeUnit.SECONDS);
+      } catch (InterruptedException e) {
+        throw new AssertionError(e);
+      }
+    }
+
+    @Override
+    public void onNext(LeaseKeepAliveResponse response) {
+      arrived.add(response);
+    }
+
+    @Override
+    public void onError(Throwable failure) {
+      arrived.add(Status.fromThrowable(failure));
+    }
+
+    @Override
+    public void onCompleted() {
+      arrived.add(Status.OK);
+    }
+  }
+}

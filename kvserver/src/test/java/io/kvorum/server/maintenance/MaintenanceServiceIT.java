@@ -1,0 +1,286 @@
+package io.kvorum.server.maintenance;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.grpc.Status;
+import io.grpc.stub.StreamObserver;
+import io.kvorum.proto.etcd.AlarmMember;
+import io.kvorum.proto.etcd.AlarmRequest;
+import io.kvorum.proto.etcd.AlarmRequest.AlarmAction;
+import io.kvorum.proto.etcd.AlarmResponse;
+import io.kvorum.proto.etcd.AlarmType;
+import io.kvorum.proto.etcd.ClusterGrpc;
+import io.kvorum.proto.etcd.DefragmentRequest;
+import io.kvorum.proto.etcd.DefragmentResponse;
+import io.kvorum.proto.etcd.DowngradeRequest;
+import io.kvorum.proto.etcd.DowngradeRequest.DowngradeAction;
+import io.kvorum.proto.etcd.DowngradeResponse;
+import io.kvorum.proto.etcd.HashKVRequest;
+import io.kvorum.proto.etcd.HashKVResponse;
+import io.kvorum.proto.etcd.HashRequest;
+import io.kvorum.proto.etcd.HashResponse;
+import io.kvorum.proto.etcd.MaintenanceGrpc;
+import io.kvorum.proto.etcd.MaintenanceGrpc.MaintenanceBlockingStub;
+import io.kvorum.proto.etcd.Member;
+import io.kvorum.proto.etcd.MemberListRequest;
+import io.kvorum.proto.etcd.MemberListResponse;
+import io.kvorum.proto.etcd.StatusRequest;
+import io.kvorum.proto.etcd.StatusResponse;
+import io.kvorum.replica.proto.command.LogCommand;
+import io.kvorum.replica.read.ReadFailure;
+import io.kvorum.server.rpc.Calls;
+import io.kvorum.server.rpc.ServedStore;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/// spec/api.md §3.5 (the list) and spec/api.md §3.6.
+class MaintenanceServiceIT {
+  @TempDir Path directory;
+  private ServedStore served;
+  private MaintenanceBlockingStub maintenance;
+
+  @BeforeEach
+  void serve() throws Exception {
+    served = ServedStore.in(directory.resolve("db"));
+    maintenance = MaintenanceGrpc.newBlockingStub(served.channel());
+  }
+
+  @AfterEach
+  void stop() {
+    served.close();
+  }
+
+  @Test
+  void freshMember_status_hasEveryFieldThatClientsReadFrom() {
+    StatusResponse status = maintenance.status(StatusRequest.getDefaultInstance());
+
+    assertThat(status.getHeader()).isEqualTo(served.headers.at(1));
+    assertThat(status.getVersion()).isEqualTo("3.7.4");
+    assertThat(status.getStorageVersion()).isEqualTo("3.7.0");
+    assertThat(status.getLeader()).isEqualTo(ServedStore.LEADER.value());
+    assertThat(status.getRaftIndex()).isEqualTo(1_000);
+    assertThat(status.getRaftTerm()).isEqualTo(ServedStore.TERM);
+    assertThat(status.getDbSize()).isPositive();
+    assertThat(status.getDbSizeInUse()).isBetween(0L, status.getDbSize());
+    assertThat(status.getDbSizeQuota()).isEqualTo(ServedStore.QUOTA_BYTES);
+    assertThat(status.hasDowngradeInfo()).isTrue();
+    assertThat(status.getIsLearner()).isFalse();
+    assertThat(status.getErrorsList()).isEmpty();
+  }
+
+  @Test
+  void memberWithAlarmAndWithoutLeader_status_listsBoth() {
+    served.put("a", "some value");
+    served.leaderKnown = false;
+    served.alarms =
+        List.of(AlarmMember.newBuilder().setMemberID(-1).setAlarm(AlarmType.NOSPACE).build());
+
+    StatusResponse status = maintenance.status(StatusRequest.getDefaultInstance());
+
+    assertThat(status.getDbSizeInUse()).isPositive().isLessThanOrEqualTo(status.getDbSize());
+    assertThat(status.getRaftAppliedIndex()).isEqualTo(1);
+    assertThat(status.getLeader()).isZero();
+    assertThat(status.getErrorsList())
+        .containsExactly("etcdserver: no leader", "memberID:18446744073709551615 alarm:NOSPACE");
+  }
+
+  @Test
+  void alarmRequest_everyAction_goesThroughTheLog() {
+    AlarmMember raised =
+        AlarmMember.newBuilder().setMemberID(3).setAlarm(AlarmType.CORRUPT).build();
+    served.commands.apply(AlarmResponse.newBuilder().addAlarms(raised).build(), 8);
+
+    AlarmResponse response = maintenance.alarm(AlarmRequest.getDefaultInstance());
+
+    assertThat(response.getAlarmsList()).containsExactly(raised);
+    assertThat(response.getHeader()).isEqualTo(served.headers.at(8));
+    assertThat(served.commands.proposed())
+        .containsExactly(
+            LogCommand.newBuilder().setAlarm(AlarmRequest.getDefaultInstance()).build());
+  }
+
+  /// etcd crashes on such a request.
+  @Test
+  void alarmRequest_unknownAction_isRefused() {
+    AlarmRequest unknown =
+        AlarmRequest.newBuilder().setActionValue(9).setAlarm(AlarmType.NOSPACE).build();
+    AlarmRequest unknownAlarm =
+        AlarmRequest.newBuilder().setAction(AlarmAction.ACTIVATE).setAlarmValue(9).build();
+
+    assertThat(Calls.failureOf(() -> maintenance.alarm(unknown)).getCode())
+        .isEqualTo(Status.Code.INVALID_ARGUMENT);
+    assertThat(Calls.failureOf(() -> maintenance.alarm(unknownAlarm)).getCode())
+        .isEqualTo(Status.Code.INVALID_ARGUMENT);
+    assertThat(served.commands.proposed()).isEmpty();
+  }
+
+  /// Cases 62 and 64.
+  @Test
+  void hashes_requestedTwice_areEqualAndNotZero() {
+    served.put("a", "1");
+    served.put("b", "2");
+
+    HashKVResponse first = maintenance.hashKV(HashKVRequest.getDefaultInstance());
+    HashKVResponse again = maintenance.hashKV(HashKVRequest.newBuilder().setRevision(3).build());
+    HashResponse whole = maintenance.hash(HashRequest.getDefaultInstance());
+
+    assertThat(first).isEqualTo(again);
+    assertThat(first.getHeader()).isEqualTo(served.headers.at(3));
+    assertThat(first.getHashRevision()).isEqualTo(3);
+    assertThat(first.getCompactRevision()).as("never compacted").isEqualTo(-1);
+    assertThat(first.getHash()).isNotZero();
+    assertThat(whole.getHash()).isNotZero();
+    assertThat(whole.getHeader()).isEqualTo(served.headers.at(3));
+  }
+
+  /// A hash of a large store takes seconds, and monitoring tools request hashes all the time.
+  @Test
+  void manyHashes_requested_leaveTheRangeThreadsFree() throws Exception {
+    served.put("a", "1");
+    CountDownLatch longHash = new CountDownLatch(1);
+    served.hashes.execute(() -> ServedStore.await(longHash));
+
+    List<CompletableFuture<HashKVResponse>> hashes =
+        Stream.generate(this::hashLater).limit(8).toList();
+    var _ = maintenance.status(StatusRequest.getDefaultInstance()); // hash requests have arrived
+    served.awaitRangeThreads();
+    var _ = maintenance.status(StatusRequest.getDefaultInstance()); // answers would have arrived
+
+    assertThat(hashes).noneMatch(CompletableFuture::isDone);
+    longHash.countDown();
+    for (CompletableFuture<HashKVResponse> hash : hashes) {
+      assertThat(hash.get().getHashRevision()).isEqualTo(2);
+    }
+  }
+
+  private CompletableFuture<HashKVResponse> hashLater() {
+    CompletableFuture<HashKVResponse> hash = new CompletableFuture<>();
+    MaintenanceGrpc.newStub(served.channel())
+        .hashKV(
+            HashKVRequest.getDefaultInstance(),
+            new StreamObserver<>() {
+              @Override
+              public void onNext(HashKVResponse response) {
+                hash.complete(response);
+              }
+
+              @Override
+              public void onError(Throwable failure) {
+                hash.completeExceptionally(failure);
+              }
+
+              @Override
+              public void onCompleted() {}
+            });
+    return hash;
+  }
+
+  @Test
+  void hashKv_outsideTheKeptRevisions_isRefused() {
+    served.put("a", "1");
+    served.put("a", "2");
+    served.compact(3);
+
+    assertThat(hashFailureAt(4))
+        .isEqualTo("etcdserver: mvcc: required revision is a future revision");
+    assertThat(hashFailureAt(2))
+        .isEqualTo("etcdserver: mvcc: required revision has been compacted");
+    assertThat(
+            maintenance
+                .hashKV(HashKVRequest.newBuilder().setRevision(3).build())
+                .getCompactRevision())
+        .isEqualTo(3);
+  }
+
+  private String hashFailureAt(long revision) {
+    HashKVRequest request = HashKVRequest.newBuilder().setRevision(revision).build();
+    return String.valueOf(Calls.failureOf(() -> maintenance.hashKV(request)).getDescription());
+  }
+
+  @Test
+  void defragment_requested_startsOneAndAnswers() {
+    served.put("a", "1");
+
+    DefragmentResponse response = maintenance.defragment(DefragmentRequest.getDefaultInstance());
+
+    assertThat(response.hasHeader()).as("etcd sends no header").isFalse();
+    assertThat(served.defragmentations).hasValue(1);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "VALIDATE, 3.6, OK",
+    "VALIDATE, 3.6.12, OK",
+    "VALIDATE, 3.7, etcdserver: invalid downgrade target version",
+    "VALIDATE, 3.5.0, etcdserver: invalid downgrade target version",
+    "VALIDATE, 3, etcdserver: wrong downgrade target version format",
+    "VALIDATE, 3.6.x, etcdserver: wrong downgrade target version format",
+    "ENABLE, 3.x, etcdserver: wrong downgrade target version format",
+    "ENABLE, 3.8, etcdserver: invalid downgrade target version",
+    "CANCEL, '', OK",
+  })
+  void downgrade_requested_isJudgedAsInEtcd(DowngradeAction action, String target, String outcome) {
+    DowngradeRequest request =
+        DowngradeRequest.newBuilder().setAction(action).setVersion(target).build();
+
+    if (outcome.equals("OK")) {
+      DowngradeResponse response = maintenance.downgrade(request);
+      assertThat(response.getVersion()).isEqualTo("3.7");
+      assertThat(response.getHeader()).isEqualTo(served.headers.at(1));
+    } else {
+      assertThat(Calls.failureOf(() -> maintenance.downgrade(request)).getDescription())
+          .isEqualTo(outcome);
+    }
+  }
+
+  @Test
+  void downgrade_enabled_isRefusedWithAWayToGoBack() {
+    DowngradeRequest request =
+        DowngradeRequest.newBuilder().setAction(DowngradeAction.ENABLE).setVersion("3.6").build();
+
+    Status refusal = Calls.failureOf(() -> maintenance.downgrade(request));
+
+    assertThat(refusal.getCode()).isEqualTo(Status.Code.FAILED_PRECONDITION);
+    assertThat(refusal.getDescription()).contains("start a new one").contains("make-mirror");
+  }
+
+  @Test
+  void downgrade_ofAClusterWithoutVersion_isRefused() {
+    served.version = Optional.empty();
+    DowngradeRequest request = DowngradeRequest.newBuilder().setVersion("3.6").build();
+
+    assertThat(Calls.failureOf(() -> maintenance.downgrade(request)).getDescription())
+        .isEqualTo("etcdserver: cluster version not found during downgrade");
+    assertThat(maintenance.status(StatusRequest.getDefaultInstance()).getStorageVersion())
+        .isEmpty();
+  }
+
+  /// Case 57. Ids are unsigned; the header has no revision.
+  @Test
+  void memberList_withoutQuorum_isServedLocallyOnly() {
+    served.failReads(ReadFailure.TIMED_OUT);
+    var cluster = ClusterGrpc.newBlockingStub(served.channel());
+
+    MemberListResponse local = cluster.memberList(MemberListRequest.getDefaultInstance());
+
+    assertThat(local.getMembersList()).extracting(Member::getID).containsExactly(17L, -5L);
+    assertThat(local.getHeader()).isEqualTo(served.headers.withoutRevision());
+    assertThat(
+            Calls.failureOf(
+                    () ->
+                        cluster.memberList(
+                            MemberListRequest.newBuilder().setLinearizable(true).build()))
+                .getDescription())
+        .isEqualTo("etcdserver: request timed out");
+  }
+}

@@ -1,0 +1,210 @@
+package io.kvorum.server.net;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
+
+import com.google.protobuf.ByteString;
+import io.grpc.ManagedChannel;
+import io.grpc.StatusRuntimeException;
+import io.grpc.netty.GrpcSslContexts;
+import io.grpc.netty.NettyChannelBuilder;
+import io.kvorum.proto.etcd.KVGrpc;
+import io.kvorum.proto.etcd.PutRequest;
+import io.kvorum.server.config.MemberConfig.TlsConfig;
+import io.kvorum.server.tls.TestAuthority;
+import io.kvorum.server.tls.Tls;
+import io.netty.handler.ssl.SslContextBuilder;
+import io.netty.handler.ssl.SslProvider;
+import io.netty.pkitesting.X509Bundle;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.concurrent.TimeUnit;
+import javax.net.ssl.KeyManagerFactory;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLSocket;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/// A client port with mutual TLS (spec/operations.md §5.12), with both implementations of TLS.
+@ParameterizedClass
+@EnumSource(TestAuthority.Engine.class)
+class EncryptedPortIT {
+  private static final Duration PATIENCE = Duration.ofSeconds(60);
+  private static final String GET = "GET /health HTTP/1.1\r\nHost: h\r\nConnection: close\r\n\r\n";
+
+  private final TestAuthority.Engine engine;
+  @TempDir Path directory;
+  private TestAuthority authority;
+  private Tls tls;
+  private TestPort port;
+
+  EncryptedPortIT(TestAuthority.Engine engine) {
+    this.engine = engine;
+  }
+
+  @BeforeEach
+  void open() throws Exception {
+    authority = new TestAuthority(directory, engine);
+    tls =
+        Tls.start(
+            Tls.Side.CLIENT, authority.configOf(authority.issue("server", "127.0.0.1"), false));
+    port = new TestPort(tls, new HttpEcho());
+  }
+
+  @AfterEach
+  void close() {
+    port.close();
+    tls.close();
+  }
+
+  @Test
+  void trustedClient_connected_isServedGrpcAndHttp() throws Exception {
+    ManagedChannel grpc = grpc();
+    try {
+      assertThat(put(grpc)).isEqualTo(3);
+    } finally {
+      grpc.shutdownNow();
+    }
+    assertThat(get(authority.certificateOf("client"))).startsWith("HTTP/1.1 200 ");
+  }
+
+  @Test
+  void largeFirstRequest_followsTheHandshakeAtOnce_isComplete() throws Exception {
+    SSLContext client = contextOf(authority.certificateOf("client"));
+    String request =
+        "POST /size HTTP/1.1\r\nHost: h\r\nConnection: close\r\nContent-Length: 700001\r\n\r\n"
+            + "x".repeat(700_001);
+
+    for (int i = 0; i < 10; i++) {
+      try (SSLSocket socket = connect(client)) {
+        socket.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
+
+        assertThat(answerOn(socket)).endsWith("700001 bytes;");
+      }
+    }
+  }
+
+  @Test
+  void clients_leaveWithTheirFirstBytes_noConnectionStaysOpen() throws Exception {
+    SSLContext client = contextOf(authority.certificateOf("client"));
+
+    for (int i = 0; i < 40; i++) {
+      try (SSLSocket socket = connect(client)) {
+        socket.setSoLinger(i % 2 == 0, 0); // every second one is reset
+        socket.getOutputStream().write(GET.getBytes(StandardCharsets.US_ASCII));
+      }
+    }
+
+    assertTimeoutPreemptively(
+        PATIENCE,
+        () -> {
+          while (port.port().openConnections() > 0) {
+            TimeUnit.MILLISECONDS.sleep(10);
+          }
+        });
+  }
+
+  @Test
+  void clientWithoutTrustedCertificate_connected_isRejected() throws Exception {
+    X509Bundle stranger = new TestAuthority(directory.resolve("another")).certificateOf("client");
+
+    assertThatThrownBy(() -> get(stranger)).isInstanceOf(IOException.class);
+    // The alert may reach the client before the server counts the rejection.
+    assertTimeoutPreemptively(
+        PATIENCE,
+        () -> {
+          while (tls.rejectedConnections() == 0) {
+            TimeUnit.MILLISECONDS.sleep(10);
+          }
+        });
+  }
+
+  @Test
+  void frequentPings_withoutCalls_areAllAcknowledged() throws Exception {
+    try (RawHttp2 client = new RawHttp2(connect(authority.contextOf("client"))).greet()) {
+      for (int i = 0; i < 20; i++) {
+        client.ping(1);
+
+        assertThat(client.readUntil(RawHttp2.PING).flags()).isEqualTo(1);
+      }
+    }
+  }
+
+  @Test
+  void plainHttp_sent_isToldToUseTls() throws Exception {
+    assertThat(port.exchange(GET))
+        .startsWith("HTTP/1.1 400 ")
+        .contains("Client sent an HTTP request to an HTTPS server.");
+  }
+
+  @Test
+  void plainGrpc_called_isAnsweredInHttp1() {
+    ManagedChannel plain = port.grpc();
+    try {
+      assertThatThrownBy(() -> put(plain))
+          .isInstanceOf(StatusRuntimeException.class)
+          .rootCause()
+          .hasMessageContaining("first 5 bytes: 485454502f"); // "HTTP/"
+    } finally {
+      plain.shutdownNow();
+    }
+  }
+
+  private static long put(ManagedChannel channel) {
+    return KVGrpc.newBlockingStub(channel)
+        .put(PutRequest.newBuilder().setValue(ByteString.copyFromUtf8("abc")).build())
+        .getHeader()
+        .getRevision();
+  }
+
+  private ManagedChannel grpc() throws Exception {
+    TlsConfig.KeyPair own = authority.issue("client");
+    return NettyChannelBuilder.forAddress(port.address())
+        .sslContext(
+            GrpcSslContexts.configure(SslContextBuilder.forClient(), SslProvider.JDK)
+                .trustManager(authority.certificate().toFile())
+                .keyManager(own.certificate().toFile(), own.key().toFile())
+                .build())
+        .overrideAuthority("127.0.0.1")
+        .build();
+  }
+
+  /// Sends an HTTP/1 request with this certificate and returns the whole answer.
+  private String get(X509Bundle own) throws Exception {
+    try (SSLSocket socket = connect(contextOf(own))) {
+      socket.getOutputStream().write(GET.getBytes(StandardCharsets.US_ASCII));
+      return answerOn(socket);
+    }
+  }
+
+  private SSLContext contextOf(X509Bundle own) throws Exception {
+    KeyManagerFactory keys = own.toKeyManagerFactory();
+    SSLContext context = SSLContext.getInstance("TLS");
+    context.init(
+        keys.getKeyManagers(),
+        authority.certificateOf("any").toTrustManagerFactory().getTrustManagers(),
+        null);
+    return context;
+  }
+
+  private SSLSocket connect(SSLContext client) throws IOException {
+    SSLSocket socket =
+        (SSLSocket)
+            client
+                .getSocketFactory()
+                .createSocket(port.address().getAddress(), port.address().getPort());
+    socket.setSoTimeout((int) PATIENCE.toMillis());
+    return socket;
+  }
+
+  private static String answerOn(SSLSocket socket) throws IOException {
+    return new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+  }
+}

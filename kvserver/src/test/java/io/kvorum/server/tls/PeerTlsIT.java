@@ -1,0 +1,344 @@
+package io.kvorum.server.tls;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.AppenderBase;
+import io.kvorum.raft.log.DirectoryFiles;
+import io.kvorum.raft.membership.MemberId;
+import io.kvorum.raft.peer.KnownPeers;
+import io.kvorum.raft.peer.PeerAddress;
+import io.kvorum.raft.peer.PeerAddress.Traffic;
+import io.kvorum.raft.peer.PeerIdentity;
+import io.kvorum.raft.peer.PeerLimits;
+import io.kvorum.raft.peer.PeerListener;
+import io.kvorum.raft.peer.PeerServer;
+import io.kvorum.raft.peer.PeerTransport;
+import io.kvorum.server.config.MemberConfig.TlsConfig;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Random;
+import java.util.UUID;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.slf4j.LoggerFactory;
+
+/// Two members that connect to each other with certificates. Linux gives this machine all addresses
+/// from 127.0.0.1 to 127.255.255.254. Connections come from 127.0.0.1.
+class PeerTlsIT {
+  private static final Logger LOG = (Logger) LoggerFactory.getLogger("io.kvorum");
+  private static final MemberId FIRST = new MemberId(1);
+  private static final MemberId SECOND = new MemberId(2);
+  private static final String HERE = "127.0.0.1";
+
+  @TempDir private Path directory;
+  private final Deque<AutoCloseable> opened = new ArrayDeque<>();
+  private final LogLines lines = new LogLines();
+  private final AtomicInteger snapshots = new AtomicInteger();
+  private TestAuthority authority;
+
+  @BeforeEach
+  void createAuthority() throws Exception {
+    lines.start();
+    LOG.addAppender(lines);
+    authority = new TestAuthority(directory.resolve("certificates"));
+  }
+
+  @AfterEach
+  void close() throws Exception {
+    for (AutoCloseable one : opened) {
+      one.close();
+    }
+    LOG.detachAppender(lines);
+  }
+
+  private static final class LogLines extends AppenderBase<ILoggingEvent> {
+    private final List<String> lines = new CopyOnWriteArrayList<>();
+
+    @Override
+    protected void append(ILoggingEvent event) {
+      lines.add(event.getMessage() + " " + event.getKeyValuePairs());
+    }
+
+    Stream<String> containing(String text) {
+      return lines.stream().filter(line -> line.contains(text));
+    }
+  }
+
+  /// A member with its whole transport.
+  private final class Node implements PeerListener {
+    private final MemberId self;
+    private final BlockingQueue<String> events = new LinkedBlockingQueue<>();
+    private final List<Tls> started = new CopyOnWriteArrayList<>();
+    private final PeerTransport transport;
+    private final PeerIdentity identity;
+    private List<PeerAddress> addresses = List.of();
+
+    Node(MemberId self, TlsConfig config) throws IOException {
+      this.self = self;
+      this.identity = new PeerIdentity(7, self, new UUID(self.value(), 1), 1);
+      PeerTls tls = PeerTls.start(config, started::add);
+      this.transport =
+          PeerTransport.start(identity, PeerLimits.standard(0), tls, this, new Random(1));
+      opened.push(tls);
+      opened.push(transport);
+    }
+
+    /// Listens at a URL like `https://127.0.0.1`, on a free port.
+    Node listen(String url) throws IOException {
+      PeerAddress free = PeerAddress.parse(url + ":0").orElseThrow().resolved();
+      PeerServer server =
+          transport.listen(
+              List.of(free),
+              new PeerServer.Member(
+                      KnownPeers.open(
+                          DirectoryFiles.at(Files.createTempDirectory(directory, "peers")),
+                          identity.storeUuid()),
+                      _ -> false,
+                      _ -> {},
+                      (_, _) -> {},
+                      _ -> Optional.empty())
+                  .withSnapshots((_, _) -> snapshots.incrementAndGet()));
+      int port = ((InetSocketAddress) server.addresses().getFirst()).getPort();
+      addresses = List.of(PeerAddress.parse(url + ":" + port).orElseThrow());
+      return this;
+    }
+
+    void follow(Node other) {
+      follow(other.self, other.addresses);
+    }
+
+    void follow(MemberId other, List<PeerAddress> where) {
+      transport.links().update(Map.of(self, addresses, other, where));
+    }
+
+    void await(String event) throws InterruptedException {
+      String next = events.poll(30, TimeUnit.SECONDS);
+      while (next != null && !next.equals(event)) {
+        next = events.poll(30, TimeUnit.SECONDS);
+      }
+      assertThat(next).as("log: %s", lines.lines).isEqualTo(event);
+    }
+
+    @Override
+    public void connected(MemberId peer, Direction direction) {
+      events.add("connected " + direction);
+    }
+
+    @Override
+    public void roundTrip(MemberId peer, long nanos) {
+      events.add("round trip");
+    }
+
+    @Override
+    public void failedToConnect(MemberId peer) {
+      events.add("failed");
+    }
+  }
+
+  private Node member(MemberId self, String... hosts) throws Exception {
+    return new Node(self, authority.configOf(authority.issue("member-" + self, hosts), true));
+  }
+
+  private static PeerAddress withTraffic(PeerAddress address, Traffic traffic) {
+    return new PeerAddress(address.socket(), traffic);
+  }
+
+  @Test
+  void certificatesForTheAddresses_connected_exchangeMessages() throws Exception {
+    Node first = member(FIRST, HERE).listen("https://" + HERE);
+    Node second = member(SECOND, HERE).listen("https://" + HERE);
+
+    first.follow(second);
+    second.follow(first);
+
+    first.await("round trip");
+    second.await("round trip");
+    assertThat(first.started).hasSize(1);
+  }
+
+  @Test
+  void certificatesForAName_theNameLeadsToTheAddress_areAccepted() throws Exception {
+    Node first = member(FIRST, "localhost").listen("https://localhost");
+    Node second = member(SECOND, "localhost").listen("https://localhost");
+
+    first.follow(second);
+    second.follow(first);
+
+    first.await("round trip");
+    second.await("round trip");
+  }
+
+  @Test
+  void certificateForAnotherName_isNotConnectedTo() throws Exception {
+    Node first = member(FIRST, HERE);
+    Node second = member(SECOND, HERE).listen("https://localhost");
+
+    first.follow(second);
+
+    first.await("failed");
+    assertThat(lines.containing("cannot connect to peer"))
+        .singleElement()
+        .asString()
+        .contains("localhost");
+  }
+
+  @Test
+  void connectionFromAnAddressThatIsNotInItsCertificate_isRejected() throws Exception {
+    Node first = member(FIRST, "10.1.2.3");
+    Node second = member(SECOND, HERE).listen("https://" + HERE);
+
+    first.follow(second);
+
+    first.await("failed");
+    assertThat(lines.containing("rejected connection on peer endpoint"))
+        .first()
+        .asString()
+        .contains("it does not come from an address of its certificate");
+    assertThat(second.started.getFirst().rejectedConnections()).isPositive();
+  }
+
+  /// Member 1 has another host in its URL, and member 2 knows it.
+  private Node secondThatKnowsFirstElsewhere(boolean checksAddresses) throws Exception {
+    Node second =
+        new Node(SECOND, authority.configOf(authority.issue("second", HERE), checksAddresses))
+            .listen("https://" + HERE);
+    second.follow(FIRST, List.of(PeerAddress.parse("https://127.0.0.2:1").orElseThrow()));
+    return second;
+  }
+
+  @Test
+  void certificateOfAnotherMember_cannotTakeItsPlace() throws Exception {
+    Node second = secondThatKnowsFirstElsewhere(true);
+    Node liar = member(FIRST, HERE);
+
+    liar.follow(second);
+
+    liar.await("failed");
+    assertThat(lines.containing("it refuses this member: wrong certificate")).hasSize(1);
+    assertThat(lines.containing("rejected connection on peer endpoint"))
+        .first()
+        .asString()
+        .contains("is not one of the member as which it is used, at 127.0.0.2");
+    assertThatThrownBy(() -> liar.transport.snapshots().open(SECOND))
+        .hasMessageContaining("wrong certificate");
+    assertThat(snapshots).hasValue(0);
+
+    Node owner = member(FIRST, HERE, "127.0.0.2");
+    owner.follow(second);
+    owner.await("connected OUTGOING");
+  }
+
+  @Test
+  void certificateOfAnotherMember_addressesAreNotChecked_isAccepted() throws Exception {
+    Node second = secondThatKnowsFirstElsewhere(false);
+    Node other = member(FIRST, "10.1.2.3");
+
+    other.follow(second);
+
+    other.await("connected OUTGOING");
+  }
+
+  @Test
+  void certificateOfAnUnknownAuthority_isRejectedOnBothSides() throws Exception {
+    Node second = member(SECOND, HERE).listen("https://" + HERE);
+    TestAuthority unknown = new TestAuthority(directory.resolve("unknown"));
+    TlsConfig.KeyPair foreign = unknown.issue("foreign", HERE);
+
+    Node trusting = new Node(FIRST, authority.configOf(foreign, true));
+    trusting.follow(second);
+    trusting.await("failed");
+    assertThat(lines.containing("rejected connection on peer endpoint"))
+        .first()
+        .asString()
+        .contains("the certificate of CN=foreign is not accepted");
+
+    Node distrusting = new Node(FIRST, unknown.configOf(foreign, true));
+    distrusting.follow(second);
+    distrusting.await("failed");
+    assertThat(lines.containing("cannot connect to peer"))
+        .last()
+        .asString()
+        .contains("the certificate of CN=member-2 is not accepted");
+  }
+
+  @Test
+  void plainText_toAnEncryptedAddress_isExplainedOnBothSides() throws Exception {
+    Node first = member(FIRST, HERE);
+    Node second = member(SECOND, HERE).listen("https://" + HERE);
+
+    first.follow(SECOND, List.of(withTraffic(second.addresses.getFirst(), Traffic.PLAIN)));
+
+    first.await("failed");
+    first.await("failed");
+    assertThat(lines.containing("cannot connect to peer"))
+        .singleElement()
+        .asString()
+        .contains("the port requires TLS");
+    assertThat(lines.containing("but this port requires TLS")).isNotEmpty();
+    assertThat(lines.containing("refused peer connection")).isEmpty();
+  }
+
+  @Test
+  void encryptedConnection_toAPlainAddress_isExplainedOnBothSides() throws Exception {
+    Node first = member(FIRST, HERE);
+    Node second = member(SECOND, HERE).listen("http://" + HERE);
+
+    first.follow(SECOND, List.of(withTraffic(second.addresses.getFirst(), Traffic.ENCRYPTED)));
+
+    first.await("failed");
+    first.await("failed");
+    assertThat(lines.containing("cannot connect to peer"))
+        .singleElement()
+        .asString()
+        .contains("the other end does not speak TLS");
+    assertThat(lines.containing("refused peer connection"))
+        .first()
+        .asString()
+        .contains("a TLS handshake, but this port speaks plain text");
+  }
+
+  /// It trusts the authorities of the JDK, which do not know ours.
+  @Test
+  void memberWithoutCertificates_usesTlsOnlyToConnectToEncryptedAddresses() throws Exception {
+    TlsConfig.Trust everybody =
+        new TlsConfig.Trust(Optional.empty(), false, Optional.empty(), List.of(), List.of(), true);
+    Node plain =
+        new Node(
+            FIRST,
+            new TlsConfig(
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty(),
+                everybody,
+                new TlsConfig.Protocols(List.of("TLSv1.2", "TLSv1.3"), List.of())));
+    Node second = member(SECOND, HERE).listen("https://" + HERE);
+    assertThat(plain.started).isEmpty();
+
+    plain.follow(second);
+
+    plain.await("failed");
+    assertThat(plain.started).hasSize(1);
+    assertThat(lines.containing("cannot connect to peer"))
+        .singleElement()
+        .asString()
+        .contains("the certificate of CN=member-2 is not accepted");
+  }
+}

@@ -1,0 +1,183 @@
+package io.kvorum.mvcc;
+
+import static io.kvorum.mvcc.TestStore.bytes;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.NavigableSet;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Fills stores with what a backup contains, and compares them with the naive model from which the
+/// backup could be (spec/mvcc.md §11.6).
+class RestoredStoreIT {
+  private static final int SEEDS = 12;
+  private static final int ENTRIES = 600;
+  private static final int MEMORY_BYTES = 1600; // so that RocksDB has to merge files
+  private static final StoreOptions OPTIONS =
+      TestStore.SMALL.withBlockTarget(4).withEarlyBytes(300);
+
+  @TempDir private Path directory;
+
+  @Test
+  void randomHistory_restored_answersAsTheModelAndGoesOn() {
+    for (int seed = 0; seed < SEEDS; seed++) {
+      LogScript script = new LogScript(seed);
+      NaiveStore model = new NaiveStore();
+      for (int i = 1; i <= ENTRIES; i++) {
+        model.apply(script.entry(i));
+      }
+      Path restored = directory.resolve("seed-" + seed);
+      load(restored, model.compacted(), load -> restore(model, load));
+      try (TestStore store = TestStore.in(restored, OPTIONS)) {
+        assertEqual(model, store, seed);
+        for (int i = ENTRIES + 1; i <= 2 * ENTRIES; i++) {
+          follow(model, script.entry(i), store);
+        }
+        store.compactPhysically();
+        store.restart();
+        assertEqual(model, store, seed);
+      }
+    }
+  }
+
+  /// Fills a store in many small pieces.
+  private static void load(Path directory, long compacted, Consumer<StoreLoad> content) {
+    NavigableSet<byte[]> spread = new TreeSet<>(Arrays::compareUnsigned);
+    spread.add(new byte[] {'b'});
+    spread.add(new byte[] {'d'});
+    try (StoreLoad load = new StoreLoad(directory, OPTIONS, compacted, spread, MEMORY_BYTES)) {
+      content.accept(load);
+      load.finish().close();
+    }
+  }
+
+  /// Restores the live pairs of the compacted revision and its events, and then the later changes.
+  private static void restore(NaiveStore model, StoreLoad load) {
+    long compacted = model.compacted();
+    if (compacted > 0) {
+      model.stateAt(compacted).values().stream()
+          .filter(pair -> pair.modRevision() < compacted)
+          .forEach(load::keep);
+      eventsOf(model.eventsFrom(compacted), compacted)
+          .forEach(event -> restore(event, compacted, load));
+    }
+    for (ChangeSet set : model.eventsFrom(Math.max(1, compacted + 1))) {
+      for (int sub = 0; sub < set.changes().size(); sub++) {
+        replay(set.changes().get(sub), new Revision(set.revision(), sub), load);
+      }
+    }
+  }
+
+  private static void restore(Change event, long compacted, StoreLoad load) {
+    switch (event.kind()) {
+      case PUT -> load.keep(event.keyValue());
+      case DELETE -> load.keepDelete(event.keyValue().key(), compacted);
+    }
+  }
+
+  private static void replay(Change change, Revision at, StoreLoad load) {
+    KeyValue pair = change.keyValue();
+    switch (change.kind()) {
+      case PUT -> assertThat(load.put(at, pair.key(), pair.value(), pair.lease())).isEqualTo(pair);
+      case DELETE -> assertThat(load.delete(at, pair.key())).isTrue();
+    }
+  }
+
+  private static void replay(List<ChangeSet> changes, ApplyBatch batch) {
+    for (ChangeSet set : changes) {
+      TestStore.write(batch, txn -> set.changes().forEach(change -> replay(change, txn)));
+    }
+  }
+
+  private static void replay(Change change, WriteTxn txn) {
+    KeyValue pair = change.keyValue();
+    switch (change.kind()) {
+      case PUT -> txn.put(pair.key(), pair.value(), pair.lease());
+      case DELETE -> txn.deleteRange(KeyRange.single(pair.key()), false);
+    }
+  }
+
+  private static void follow(NaiveStore model, LogScript.Entry entry, TestStore store) {
+    long head = model.head();
+    long compacted = model.compacted();
+    model.apply(entry);
+    if (model.compacted() > compacted) {
+      store.compact(model.compacted());
+    } else {
+      store.apply(batch -> replay(model.eventsFrom(head + 1), batch));
+    }
+  }
+
+  private static List<Change> eventsOf(List<ChangeSet> sets, long revision) {
+    return !sets.isEmpty() && sets.getFirst().revision() == revision
+        ? sets.getFirst().changes()
+        : List.of();
+  }
+
+  private static void assertEqual(NaiveStore model, TestStore store, int seed) {
+    long compacted = model.compacted();
+    assertThat(store.store().head()).as("seed %d", seed).isEqualTo(model.head());
+    assertThat(store.store().compactedRevision()).isEqualTo(compacted);
+    assertThat(store.store().liveKeys()).isEqualTo(model.liveKeys());
+    try (ReadTxn txn = store.store().read()) {
+      assertThat(txn.pin().state().logicalBytes()).isEqualTo(model.logicalBytes(0));
+      RangeQuery query = RangeQuery.all(KeyRange.all());
+      for (long revision = Math.max(1, compacted); revision <= model.head(); revision++) {
+        assertThat(txn.range(query, revision))
+            .as("seed %d, revision %d of [%d, %d]", seed, revision, compacted, model.head())
+            .isEqualTo(model.read(query, revision));
+        assertThat(txn.count(KeyRange.all(), revision))
+            .isEqualTo(model.read(query, revision).count());
+      }
+      assertThat(txn.hashKv(0).hash()).isEqualTo(model.hashKv(model.head()));
+      assertThat(txn.hashWithEvents(model.head()).hash())
+          .isEqualTo(model.hashWithEvents(model.head()));
+    }
+    assertThat(store.history(Math.max(1, compacted + 1)).changes())
+        .as("seed %d", seed)
+        .isEqualTo(model.eventsFrom(Math.max(1, compacted + 1)));
+  }
+
+  @Test
+  void compactedRevisionWithoutEvents_watched_hasNoGap() {
+    load(directory, 40, load -> load.keep(new KeyValue(bytes("a"), bytes("1"), 7, 9, 3, 0)));
+    try (TestStore store = TestStore.in(directory)) {
+      store.put("a", "2");
+
+      assertThat(store.store().head()).isEqualTo(41);
+      assertThat(store.pairs(40)).containsExactly("a=1");
+      assertThat(store.history(40).changes()).extracting(ChangeSet::revision).contains(40L, 41L);
+      assertThat(store.range(RangeQuery.all(KeyRange.all()), 0).kvs())
+          .containsExactly(new KeyValue(bytes("a"), bytes("2"), 7, 41, 4, 0));
+    }
+  }
+
+  @Test
+  void versionsThatACompactionHasLeft_restored_countOnce() {
+    List<KeyValue> versions = new ArrayList<>();
+    for (int i = 1; i <= 3; i++) {
+      versions.add(new KeyValue(bytes("a"), bytes("v".repeat(i)), 2, 1 + i, i, 7));
+    }
+    load(
+        directory,
+        9,
+        load -> {
+          versions.forEach(load::keep);
+          load.keep(new KeyValue(bytes("b"), ByteString.EMPTY, 5, 5, 1, 7));
+          load.keepDelete(bytes("b"), 6);
+        });
+    try (TestStore store = TestStore.in(directory)) {
+      assertThat(store.pairs(0)).containsExactly("a=vvv");
+      assertThat(store.store().liveKeys()).isEqualTo(1);
+      assertThat(store.store().attachedKeys(7)).containsExactly(bytes("a"));
+      assertThat(store.hashKv(0).hash()).isNotZero();
+    }
+  }
+}

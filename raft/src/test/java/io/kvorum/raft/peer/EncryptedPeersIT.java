@@ -1,0 +1,114 @@
+package io.kvorum.raft.peer;
+
+import static io.kvorum.raft.peer.PeerFixture.FIRST;
+import static io.kvorum.raft.peer.PeerFixture.FIRST_IDENTITY;
+import static io.kvorum.raft.peer.PeerFixture.LIMITS;
+import static io.kvorum.raft.peer.PeerFixture.SECOND;
+import static io.kvorum.raft.peer.PeerFixture.SECOND_IDENTITY;
+import static io.kvorum.raft.peer.PeerFixture.THIRD;
+import static io.kvorum.raft.peer.PeerFixture.THIRD_IDENTITY;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.kvorum.raft.peer.PeerAddress.Traffic;
+import io.kvorum.raft.snapshot.SnapshotInbox;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Members with encrypted addresses. What encrypts them is simulated, see [NamedEncryption].
+class EncryptedPeersIT {
+  @TempDir private Path directory;
+  private final Deque<TransportNode> opened = new ArrayDeque<>();
+  private final AtomicInteger snapshots = new AtomicInteger();
+
+  @AfterEach
+  void close() {
+    opened.forEach(TransportNode::close);
+    NamedEncryption.CERTIFIED.clear();
+  }
+
+  private TransportNode start(PeerIdentity self, NamedEncryption encryption, Traffic... ports)
+      throws IOException {
+    TransportNode node = new TransportNode(self, LIMITS, encryption);
+    opened.push(node);
+    SnapshotInbox inbox = (_, _) -> snapshots.incrementAndGet();
+    node.listen(Files.createTempDirectory(directory, "of-" + self.member()), inbox, ports);
+    NamedEncryption.CERTIFIED.putIfAbsent(self.member(), node.addresses());
+    return node;
+  }
+
+  private TransportNode start(PeerIdentity self, Traffic... ports) throws IOException {
+    return start(self, new NamedEncryption(self.member()), ports);
+  }
+
+  @Test
+  void encryptedAddresses_carryMessagesInBothDirections() throws Exception {
+    TransportNode first = start(FIRST_IDENTITY, Traffic.ENCRYPTED);
+    TransportNode second = start(SECOND_IDENTITY, Traffic.ENCRYPTED);
+
+    first.follow(SECOND, second.addresses());
+    second.follow(FIRST, first.addresses());
+
+    first.events.await("round trip 2");
+    second.events.await("round trip 1");
+  }
+
+  @Test
+  void plainAndEncryptedAddress_theEncryptedOneIsUsed() throws Exception {
+    NamedEncryption ofSecond = new NamedEncryption(SECOND);
+    TransportNode first = start(FIRST_IDENTITY, Traffic.PLAIN);
+    TransportNode second = start(SECOND_IDENTITY, ofSecond, Traffic.PLAIN, Traffic.ENCRYPTED);
+
+    first.follow(SECOND, second.addresses());
+
+    first.events.await("connected 2 OUTGOING");
+    assertThat(ofSecond.accepted).hasValue(1);
+  }
+
+  @Test
+  void encryptedAddressRefuses_thePlainOneIsUsed() throws Exception {
+    TransportNode first = start(FIRST_IDENTITY, Traffic.PLAIN);
+    TransportNode second = start(SECOND_IDENTITY, Traffic.PLAIN);
+
+    first.follow(
+        SECOND, List.of(second.addresses().getFirst(), TransportNode.nowhere(Traffic.ENCRYPTED)));
+
+    first.events.await("failed to connect 2");
+    first.events.await("connected 2 OUTGOING");
+  }
+
+  @Test
+  void certificateOfAnotherMember_isRefusedForMessagesAndSnapshots() throws Exception {
+    TransportNode second = start(SECOND_IDENTITY, Traffic.ENCRYPTED);
+    TransportNode third = start(THIRD_IDENTITY, Traffic.ENCRYPTED);
+    TransportNode first = start(FIRST_IDENTITY, Traffic.ENCRYPTED);
+    second.follow(FIRST, first.addresses());
+    try (LogLines lines = LogLines.collect();
+        TransportNode liar =
+            new TransportNode(
+                PeerFixture.identity(FIRST, 99), LIMITS, new NamedEncryption(THIRD))) {
+      liar.follow(SECOND, second.addresses());
+
+      liar.events.await("failed to connect 2");
+      assertThatThrownBy(() -> liar.transport().snapshots().open(SECOND))
+          .hasMessageContaining("it refuses this member: wrong certificate");
+      assertThat(lines.containing("it refuses this member: wrong certificate")).hasSize(1);
+    }
+    assertThat(second.delivered).isEmpty();
+    assertThat(snapshots).hasValue(0);
+
+    // The liar's boot was higher, but it was not remembered.
+    first.follow(SECOND, second.addresses());
+    first.events.await("connected 2 OUTGOING");
+    third.follow(SECOND, second.addresses());
+    third.events.await("connected 2 OUTGOING");
+  }
+}

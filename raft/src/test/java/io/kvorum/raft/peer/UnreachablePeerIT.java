@@ -1,0 +1,255 @@
+package io.kvorum.raft.peer;
+
+import static io.kvorum.raft.peer.PeerFixture.FIRST;
+import static io.kvorum.raft.peer.PeerFixture.FIRST_IDENTITY;
+import static io.kvorum.raft.peer.PeerFixture.LIMITS;
+import static io.kvorum.raft.peer.PeerFixture.SECOND;
+import static io.kvorum.raft.peer.PeerFixture.SECOND_IDENTITY;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.kvorum.raft.Input.SnapshotSent.Delivery;
+import io.kvorum.raft.log.DirectoryFiles;
+import io.kvorum.raft.peer.PeerAddress.Traffic;
+import io.kvorum.raft.peer.WireCodec.Decoded;
+import io.kvorum.raft.snapshot.SnapshotFixture;
+import io.kvorum.raft.snapshot.SnapshotInbox;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Member 2 can connect to member 1, but not the other way round. So member 1 sends over the
+/// connections that member 2 has opened.
+class UnreachablePeerIT {
+  private static final SnapshotInbox NO_SNAPSHOTS = (_, _) -> {};
+
+  @TempDir private Path directory;
+  private final LogLines lines = LogLines.collect();
+  private final Deque<AutoCloseable> opened = new ArrayDeque<>();
+  private TransportNode first;
+
+  @BeforeEach
+  void startFirst() throws IOException {
+    first = start(FIRST_IDENTITY, NO_SNAPSHOTS);
+    first.follow(SECOND, List.of(TransportNode.nowhere(Traffic.PLAIN)));
+  }
+
+  @AfterEach
+  void close() throws Exception {
+    lines.close();
+    for (AutoCloseable one : opened) {
+      one.close();
+    }
+  }
+
+  private TransportNode start(PeerIdentity self, SnapshotInbox snapshots) throws IOException {
+    TransportNode node = new TransportNode(self, LIMITS, PeerEncryption.NONE);
+    opened.push(node);
+    return node.listen(
+        Files.createDirectories(directory.resolve("of-" + self.member())),
+        snapshots,
+        Traffic.PLAIN);
+  }
+
+  private TransportNode startSecond(PeerIdentity self) throws IOException {
+    TransportNode second = start(self, NO_SNAPSHOTS);
+    second.follow(FIRST, first.addresses());
+    return second;
+  }
+
+  private RawPeer dialByHand(int version) throws IOException {
+    RawPeer raw = new RawPeer((InetSocketAddress) first.addresses().getFirst().socket());
+    opened.push(raw);
+    raw.frame(RawPeer.greeting(version, SECOND_IDENTITY));
+    assertThat(raw.reply().getProtocolVersion()).isEqualTo(2);
+    return raw.frame(WireCodec.encode(PeerFixture.numbered(SECOND, 3)).toByteArray());
+  }
+
+  /// By then, member 1 has tried all addresses of member 2 again.
+  private void awaitTwoMoreFailures() throws InterruptedException {
+    long before = first.events.count("failed to connect 2");
+    while (first.events.count("failed to connect 2") < before + 2) {
+      first.events.await("failed to connect 2");
+    }
+  }
+
+  @Test
+  void unreachablePeer_connects_messagesArriveInOrderOnBothSides() throws Exception {
+    TransportNode second = startSecond(SECOND_IDENTITY);
+    first.events.await("round trip 2");
+    second.events.await("round trip 1");
+
+    for (long number = 1; number <= LIMITS.queueMessages(); number++) {
+      assertThat(first.send(SECOND, number)).isTrue();
+      assertThat(second.send(FIRST, -number)).isTrue();
+    }
+
+    for (long number = 1; number <= LIMITS.queueMessages(); number++) {
+      assertThat(second.nextDelivered()).isEqualTo(number);
+      assertThat(first.nextDelivered()).isEqualTo(-number);
+    }
+    assertThat(first.events.all).contains("connected 2 OUTGOING", "connected 2 INCOMING");
+    assertThat(second.events.all).contains("connected 1 OUTGOING", "connected 1 INCOMING");
+  }
+
+  @Test
+  void unreachablePeer_restarts_isAnsweredAgainAndLoggedOnce() throws Exception {
+    for (int boot = 5; boot < 8; boot++) {
+      TransportNode second = startSecond(PeerFixture.identity(SECOND, boot));
+      first.events.await("round trip 2");
+      opened.remove(second);
+      second.close();
+      first.events.await("disconnected 2 OUTGOING");
+    }
+
+    assertThat(lines.containing("messages to peer use the connection")).hasSize(3);
+    assertThat(lines.containing("cannot connect to peer")).hasSize(1);
+  }
+
+  /// Decision 15: its address has always refused connections, so that shows nothing.
+  @Test
+  void unreachablePeer_ends_isNotReportedGone() throws Exception {
+    TransportNode second = startSecond(SECOND_IDENTITY);
+    first.events.await("connected 2 OUTGOING");
+    opened.remove(second);
+    second.close();
+    first.events.await("disconnected 2 OUTGOING");
+
+    for (int attempt = 0; attempt < 3; attempt++) {
+      first.events.await("failed to connect 2");
+    }
+    assertThat(first.events.count("gone 2")).isZero();
+  }
+
+  @Test
+  void reachablePeers_connected_useOneConnectionPerDirection() throws Exception {
+    TransportNode second = startSecond(SECOND_IDENTITY);
+    first.follow(SECOND, second.addresses());
+
+    first.events.await("round trip 2");
+    second.events.await("round trip 1");
+    second.transport().links().update(Map.of()); // closes both connections
+    first.events.await("disconnected 2 OUTGOING");
+    second.follow(FIRST, first.addresses());
+    first.events.await("round trip 2");
+
+    assertThat(lines.containing("messages to peer use the connection")).isEmpty();
+  }
+
+  @Test
+  void peerOfTheFirstProtocolVersion_getsNothingOnItsConnection() throws Exception {
+    RawPeer old = dialByHand(1);
+    assertThat(first.nextDelivered()).isEqualTo(3);
+    awaitTwoMoreFailures();
+    assertThat(first.send(SECOND, 17)).isFalse();
+    old.close();
+
+    RawPeer current = dialByHand(2);
+
+    assertThat(WireCodec.decode(current.nextFrame())).isInstanceOf(Decoded.Pinged.class);
+  }
+
+  @Test
+  void secondConnectionOfAPeer_takesOver() throws Exception {
+    RawPeer before = dialByHand(2);
+    assertThat(WireCodec.decode(before.nextFrame())).isInstanceOf(Decoded.Pinged.class);
+
+    RawPeer after = dialByHand(2);
+
+    assertThat(WireCodec.decode(after.nextFrame())).isInstanceOf(Decoded.Pinged.class);
+    before.rest(); // up to its end
+  }
+
+  @Test
+  void peerWithEncryptedAddressesOnly_getsNothingInPlainText() throws Exception {
+    first.follow(SECOND, List.of(TransportNode.nowhere(Traffic.ENCRYPTED)));
+
+    RawPeer plain = dialByHand(2);
+    assertThat(first.nextDelivered()).isEqualTo(3);
+    awaitTwoMoreFailures();
+    assertThat(first.send(SECOND, 17)).isFalse();
+
+    first.follow(
+        SECOND,
+        List.of(TransportNode.nowhere(Traffic.ENCRYPTED), TransportNode.nowhere(Traffic.PLAIN)));
+    assertThat(WireCodec.decode(plain.nextFrame())).isInstanceOf(Decoded.Pinged.class);
+  }
+
+  /// raft-M12: member 1 has lost its votes. It cannot present itself to member 2, but its messages
+  /// would reach it.
+  @Test
+  void peerWithAnotherStore_answers_isNotHeard() throws Exception {
+    Path files = Files.createDirectories(directory.resolve("of-" + SECOND));
+    KnownPeers.open(DirectoryFiles.at(files), SECOND_IDENTITY.storeUuid())
+        .remember(new PeerIdentity(FIRST_IDENTITY.clusterId(), FIRST, new UUID(9, 9), 1));
+    TransportNode second = startSecond(SECOND_IDENTITY);
+    first.events.await("connected 2 OUTGOING");
+
+    assertThat(first.send(SECOND, 17)).isTrue();
+
+    second.events.await("dropped from 1"); // the ping
+    second.events.await("dropped from 1");
+    assertThat(second.delivered).isEmpty();
+    assertThat(second.events.count("connected 1 INCOMING")).isZero();
+  }
+
+  /// Using the peer's connection would hide the rejection, and the peer would ignore the messages.
+  @Test
+  void peerThatRejectsThisMember_connects_getsNothingOnItsConnection() throws Exception {
+    Path files = Files.createDirectories(directory.resolve("of-" + SECOND));
+    KnownPeers.open(DirectoryFiles.at(files), SECOND_IDENTITY.storeUuid())
+        .remember(new PeerIdentity(FIRST_IDENTITY.clusterId(), FIRST, new UUID(9, 9), 1));
+    TransportNode second = start(SECOND_IDENTITY, NO_SNAPSHOTS);
+    first.follow(SECOND, second.addresses());
+    second.events.await("refused: member 1: store replaced");
+
+    second.follow(FIRST, first.addresses());
+    second.events.await("connected 1 OUTGOING");
+    assertThat(second.send(FIRST, 3)).isTrue();
+    assertThat(first.nextDelivered()).isEqualTo(3);
+    awaitTwoMoreFailures();
+
+    assertThat(first.events.all).doesNotContain("connected 2 OUTGOING");
+  }
+
+  @Test
+  void unreachablePeer_needsASnapshot_connectsForIt() throws Exception {
+    try (SnapshotFixture members =
+        new SnapshotFixture(directory, peer -> first.transport().snapshots().open(peer))) {
+      TransportNode second = start(SECOND_IDENTITY, members.receiver);
+      second.follow(FIRST, first.addresses());
+      first.events.await("connected 2 OUTGOING");
+      members.sending.reach(9, Map.of("a", SnapshotFixture.bytes(300_000), "b", new byte[0]));
+
+      assertThat(members.deliver()).isEqualTo(Delivery.DELIVERED);
+
+      members.assertDelivered();
+    }
+  }
+
+  @Test
+  void unreachablePeer_isNotConnected_getsNoSnapshot() {
+    assertThatThrownBy(() -> first.transport().snapshots().open(SECOND))
+        .hasMessageContaining("cannot connect to");
+  }
+
+  @Test
+  void connectionForASnapshot_nobodyWaitsForIt_isRefused() throws Exception {
+    RawPeer raw = new RawPeer((InetSocketAddress) first.addresses().getFirst().socket());
+    opened.push(raw);
+
+    raw.frame(RawPeer.greetingForInvitedSnapshot(SECOND_IDENTITY)).reply();
+
+    first.events.await("refused: no snapshot waits for this connection");
+  }
+}

@@ -1,0 +1,88 @@
+package io.kvorum.raft.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kvorum.raft.simulation.Profile.Preset;
+import java.util.List;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+
+/// A limited part of what `./sim` does. The property `kvorum.sim.seconds` says how long new seeds
+/// are run, and `kvorum.sim.base` from which seed they are derived.
+class SimulationIT {
+  private static final long SECONDS = Long.getLong("kvorum.sim.seconds", 5);
+  private static final long BASE = Long.getLong("kvorum.sim.base", 1);
+  private static final long STEPS = 20_000;
+
+  /// After this many events, every situation has occurred, on all seeds tried.
+  private static final long ENOUGH_EVENTS = 20_000_000;
+
+  /// Seeds that once found a bug, with a description of it.
+  private static final List<Long> REGRESSIONS =
+      List.of(
+          0xb057a060c51b067eL, // a write torn over a clean close was reported as damage
+          0xaf6e66efdecb014eL, // the same in a full segment
+          0xe20f8cec8a9f6bf3L, // a process survived the crash of its files until the calm
+          0x66ecc0dd90581c21L, // the calm did not know of a change in a write that was in progress
+          0xfd1e93d2fd2ee0a0L, // the same, while the change was still in a core
+          0xc005835b78f44607L, // a transfer that was requested before the calm happened in the calm
+          0x37836006f854107bL, // a core was blamed for a change that it had replaced
+          0xeb99a7122d56beddL); // a commit in a message of an earlier term was ignored
+
+  @Test
+  void newSeeds_runForSomeTime_breakNoInvariantAndReachEverySituation() {
+    Campaign campaign = new Campaign();
+    long endNanos = System.nanoTime() + SECONDS * 1_000_000_000L;
+
+    campaign.run(BASE, seed -> Scenario.swarm(seed, STEPS), () -> System.nanoTime() < endNanos);
+
+    assertNothingFound(campaign);
+    if (campaign.events() >= ENOUGH_EVENTS) {
+      assertThat(campaign.coverage().neverSeen()).isEmpty();
+    }
+  }
+
+  @Test
+  void worldsOfOneKind_someSeeds_breakNoInvariant() {
+    Campaign campaign = new Campaign();
+
+    campaign.run(BASE, seed -> of(Preset.SLOW_DISK, seed), () -> campaign.seeds() < 20);
+    campaign.run(BASE, seed -> of(Preset.PARTIAL_CONNECTIVITY, seed), () -> campaign.seeds() < 40);
+    campaign.run(BASE, seed -> of(Preset.SHRINKING, seed), () -> campaign.seeds() < 80);
+    campaign.run(BASE, seed -> of(Preset.LOST_SECTORS, seed), () -> campaign.seeds() < 100);
+    campaign.run(BASE, seed -> of(Preset.HUNG_DISK, seed), () -> campaign.seeds() < 120);
+
+    assertNothingFound(campaign);
+  }
+
+  @Test
+  void seedsThatOnceFailed_runAgain_breakNoInvariant() {
+    Campaign campaign = new Campaign();
+
+    for (long seed : REGRESSIONS) {
+      campaign.add(Simulation.run(Scenario.swarm(seed, STEPS)));
+    }
+
+    assertNothingFound(campaign);
+  }
+
+  @Test
+  void seed_runTwice_hasTheSameTrace() {
+    for (long seed = 1; seed <= 10; seed++) {
+      Outcome first = Simulation.run(Scenario.swarm(seed, STEPS));
+      Outcome second = Simulation.run(Scenario.swarm(seed, STEPS));
+
+      assertThat(second.traceHash()).as("seed %d", seed).isEqualTo(first.traceHash());
+      assertThat(second.events()).as("seed %d", seed).isEqualTo(first.events());
+    }
+  }
+
+  private static Scenario of(Preset preset, long seed) {
+    return new Scenario(
+        seed, 0, preset, Set.of(), Scenario.MOST_VOTERS, Judgement.EVERYTHING, STEPS);
+  }
+
+  private static void assertNothingFound(Campaign campaign) {
+    assertThat(campaign.failures().stream().map(Outcome::report)).isEmpty();
+  }
+}
