@@ -554,8 +554,8 @@
                   <arguments>
                     <argument>-cp</argument>
                     <argument>${project.build.directory}/tools/google-java-format.jar</argument>
-                    <argument>@${project.basedir}/build/format.args</argument>
-                    <argument>${project.basedir}/build/Format.java</argument>
+                    <argument>@${project.basedir}/.mvn/format/jvm.args</argument>
+                    <argument>${project.basedir}/.mvn/format/Format.java</argument>
                     <argument>check</argument>
                     <argument>${project.basedir}</argument>
                   </arguments>
@@ -577,7 +577,7 @@
           <name>!unchecked</name>
         </property>
         <file>
-          <exists>build/Format.java</exists>
+          <exists>.mvn/format/Format.java</exists>
         </file>
       </activation>
       <build>
@@ -630,8 +630,8 @@
                     <arguments>
                       <argument>-cp</argument>
                       <argument>${project.build.directory}/tools/google-java-format.jar</argument>
-                      <argument>@${project.basedir}/build/format.args</argument>
-                      <argument>${project.basedir}/build/Format.java</argument>
+                      <argument>@${project.basedir}/.mvn/format/jvm.args</argument>
+                      <argument>${project.basedir}/.mvn/format/Format.java</argument>
                       <argument>write</argument>
                       <argument>${project.basedir}</argument>
                     </arguments>

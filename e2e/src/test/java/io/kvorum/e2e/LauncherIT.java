@@ -81,10 +81,10 @@ class LauncherIT {
   void checkOut() throws Exception {
     checkout = Files.createDirectory(directory.resolve("checkout"));
     tools = Files.createDirectory(directory.resolve("tools"));
-    Files.createDirectory(checkout.resolve("build"));
+    Files.createDirectory(checkout.resolve(".mvn"));
     Files.createDirectories(checkout.resolve("deploy/distribution"));
     for (String file :
-        List.of("kvorum", "build/launcher.sh", "deploy/distribution/kvorum", "pom.xml")) {
+        List.of("kvorum", ".mvn/launcher.sh", "deploy/distribution/kvorum", "pom.xml")) {
       Files.copy(ROOT.resolve(file), checkout.resolve(file));
     }
     Path jdk = directory.resolve("jdk");

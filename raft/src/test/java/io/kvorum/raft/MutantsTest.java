@@ -10,8 +10,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/// Checks that the mutants of `./sim --mutants` still fit the sources. If you change a line that a
-/// mutant changes, update the mutant, too.
+/// Checks that the mutants of `raft/sim --mutants` still fit the sources. If you change a line that
+/// a mutant changes, update the mutant, too.
 class MutantsTest {
   private static final Path FOLDER = Path.of("src", "test", "mutants");
 

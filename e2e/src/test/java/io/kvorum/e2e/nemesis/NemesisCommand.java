@@ -16,7 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/// The command `./nemesis`. It makes one run after the other until one finds a violation.
+/// The command `e2e/nemesis`. It makes one run after the other until one finds a violation.
 final class NemesisCommand {
   private static final int FAILED = 1;
   private static final int MISUSED = 2;

@@ -1,5 +1,5 @@
 /// Runs clusters of real processes under load and faults, and checks whether their clients got
-/// correct answers (decision 11). `./nemesis` does this from the command line.
+/// correct answers (decision 11). `e2e/nemesis` does this from the command line.
 ///
 /// Start reading at [io.kvorum.e2e.nemesis.NemesisRun].
 @NullMarked

@@ -60,7 +60,7 @@ record Scenario(
 
   /// The command that repeats this run.
   String command() {
-    StringBuilder line = new StringBuilder("./sim --seed 0x").append(Long.toHexString(seed));
+    StringBuilder line = new StringBuilder("raft/sim --seed 0x").append(Long.toHexString(seed));
     line.append(" --profile ").append(preset.name().toLowerCase(Locale.ROOT));
     line.append(" --steps ").append(steps);
     if (variation != 0) {

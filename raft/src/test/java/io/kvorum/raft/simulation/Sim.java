@@ -6,7 +6,7 @@ import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
 import java.util.Optional;
 
-/// The command `./sim`.
+/// The command `raft/sim`.
 final class Sim {
   private static final int FAILED = 1;
   private static final int MISUSED = 2;

@@ -10,7 +10,7 @@ import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.Set;
 
-/// The arguments of `./sim`; its `--help` explains each.
+/// The arguments of `raft/sim`; its `--help` explains each.
 ///
 /// @param findings the run stops after this many failures
 /// @param base new seeds are derived from this one

@@ -7,8 +7,8 @@ import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/// A limited part of what `./sim` does. The property `kvorum.sim.seconds` says how long new seeds
-/// are run, and `kvorum.sim.base` from which seed they are derived.
+/// A limited part of what `raft/sim` does. The property `kvorum.sim.seconds` says how long new
+/// seeds are run, and `kvorum.sim.base` from which seed they are derived.
 class SimulationIT {
   private static final long SECONDS = Long.getLong("kvorum.sim.seconds", 5);
   private static final long BASE = Long.getLong("kvorum.sim.base", 1);

@@ -18,7 +18,7 @@ record Totals(Campaign campaign, double seconds, double cpuSeconds) {
       """
       # Simulation ledger
 
-      Every row is one run of `./sim`; findings are fixed before the next row of a later commit. CPU seconds are
+      Every row is one run of `raft/sim`; findings are fixed before the next row of a later commit. CPU seconds are
       those of the one thread that simulates.
 
       | date | commit | seeds | events | events/s | events/CPU s | seconds | never seen | findings |

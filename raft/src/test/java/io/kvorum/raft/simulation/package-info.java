@@ -3,8 +3,8 @@
 ///
 /// A seed determines the cluster, its limits, which faults happen and how often, and the order of
 /// all events. Witnesses without any knowledge of the implementation compare each step with the
-/// invariants of spec/raft.md §2. Start reading at [io.kvorum.raft.simulation.Simulation]; `./sim`
-/// runs it.
+/// invariants of spec/raft.md §2. Start reading at [io.kvorum.raft.simulation.Simulation];
+/// `raft/sim` runs it.
 @NullMarked
 package io.kvorum.raft.simulation;
 

@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# Functions of ./kvorum, ./sim and ./nemesis: they find the JDK, and make sure that only one of these scripts builds at a
+# Functions of ./kvorum, raft/sim and e2e/nemesis: they find the JDK, and make sure that only one of these scripts builds at a
 # time. The scripts set $program and $root before they read this file. Environment: KVORUM_JAVA_HOME, the JDK to use.
 
 JAVA_FEATURE=25
