@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.StringJoiner;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
@@ -96,7 +97,7 @@ public final class CorruptionChecks {
               .addKeyValue("member-id", found.member())
               .addKeyValue("local-member-hash", before.said())
               .addKeyValue("later-local-member-hash", after.said())
-              .addKeyValue("remote-peer-answers", said)
+              .addKeyValue("remote-peer-answers", describe(said))
               .log(found.reason().text());
           alarm.raise(found.member());
         });
@@ -104,6 +105,14 @@ public final class CorruptionChecks {
         .addKeyValue(
             "number-of-peers-checked", said.values().stream().filter(Optional::isPresent).count())
         .log("finished peer corruption check");
+  }
+
+  private static String describe(NavigableMap<MemberId, Optional<PeerAnswer.Hash>> responses) {
+    StringJoiner text = new StringJoiner(", ");
+    responses.forEach(
+        (member, hash) ->
+            text.add(member + ": " + hash.map(Object::toString).orElse("no response")));
+    return text.toString();
   }
 
   private CompletableFuture<Void> checkCompactions() {
@@ -139,7 +148,7 @@ public final class CorruptionChecks {
     if (!suspects.isEmpty()) {
       log.atError()
           .addKeyValue("leader-compaction-hash", own)
-          .addKeyValue("remote-peer-answers", said)
+          .addKeyValue("remote-peer-answers", describe(said))
           .addKeyValue("verdict", verdict)
           .log("Detected compaction hash mismatch");
       suspects.forEach(alarm::raise);
