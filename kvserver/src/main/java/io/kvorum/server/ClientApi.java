@@ -19,7 +19,6 @@ import io.kvorum.replica.maintenance.StorageQuota;
 import io.kvorum.replica.proposal.Proposals;
 import io.kvorum.server.admission.ReadBudget;
 import io.kvorum.server.auth.AuthService;
-import io.kvorum.server.auth.Authenticator;
 import io.kvorum.server.auth.SignedTokens;
 import io.kvorum.server.cluster.ClusterService;
 import io.kvorum.server.config.MemberConfig;
@@ -185,13 +184,9 @@ final class ClientApi {
                     reads,
                     headers,
                     access,
-                    new Authenticator(
-                        writes,
-                        access,
-                        headers,
-                        threads.loops(),
-                        new Passwords(threads.passwords(), logins.bcryptCost()),
-                        signed)))),
+                    threads.loops(),
+                    new Passwords(threads.passwords(), logins.bcryptCost()),
+                    signed))),
         interceptors,
         List.of(ClientServices.resets(), metrics.messageSizes()),
         services::decoding);

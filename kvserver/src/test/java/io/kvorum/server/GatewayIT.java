@@ -12,7 +12,7 @@ import io.kvorum.proto.etcd.RangeRequest;
 import io.kvorum.proto.etcd.RangeResponse;
 import io.kvorum.proto.etcd.RequestOp;
 import io.kvorum.proto.etcd.TxnRequest;
-import io.kvorum.server.net.NetworkMemory;
+import io.netty.util.internal.PlatformDependent;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -181,14 +181,15 @@ class GatewayIT {
   @Test
   void watcher_readsNothingForAWhile_costsNoMemoryAndGetsAllEvents() throws Exception {
     int events = 50;
-    long before = NetworkMemory.usedBytes();
+    long before = PlatformDependent.usedDirectMemory();
     try (Socket socket = member.connect()) {
       BufferedReader lines = watch(socket);
 
       for (int i = 0; i < events; i++) {
         put("a", LARGE);
       }
-      assertThat(NetworkMemory.usedBytes() - before).isLessThan((long) events * LARGE.size() / 2);
+      assertThat(PlatformDependent.usedDirectMemory() - before)
+          .isLessThan((long) events * LARGE.size() / 2);
 
       List<String> revisions = new ArrayList<>();
       while (revisions.size() < events) {

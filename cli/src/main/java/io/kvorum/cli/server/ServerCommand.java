@@ -8,13 +8,10 @@ import io.kvorum.cli.logging.LogConfig;
 import io.kvorum.cli.logging.LogFailure;
 import io.kvorum.cli.logging.LogSetup;
 import io.kvorum.invariant.ErrorMessages;
-import io.kvorum.replica.data.DataFailure;
 import io.kvorum.server.ConfigException;
 import io.kvorum.server.KvorumServer;
 import io.kvorum.server.KvorumServerBuilder;
 import io.kvorum.server.StartFailure;
-import io.kvorum.server.bootstrap.DiscoveryFailure;
-import io.kvorum.server.net.NetworkMemory;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -69,7 +66,7 @@ public final class ServerCommand {
   }
 
   private static void run(KvorumServerBuilder builder) {
-    NetworkMemory.limit(builder.directMemoryBytes());
+    NettyProperties.apply(builder.directMemoryBytes());
     GcWatchdog.start(System::nanoTime, Runtime.getRuntime()::halt);
     KvorumServer server;
     AtomicBoolean isRemoved = new AtomicBoolean();
@@ -88,14 +85,11 @@ public final class ServerCommand {
       System.exit(1);
       return;
     } catch (StartFailure e) {
-      boolean isOfDiscovery =
-          e.getCause() instanceof DataFailure unfounded
-              && unfounded.getCause() instanceof DiscoveryFailure;
       LoggingEventBuilder line = log.atError().addKeyValue("error", e);
       if (FatalErrors.isBrokenStorage(e)) {
         line = line.addKeyValue("remedy", FatalErrors.remedyFor(e));
       }
-      line.log(isOfDiscovery ? "discovery failed" : "failed to start");
+      line.log(e.isDiscoveryFailure() ? "discovery failed" : "failed to start");
       System.exit(1);
       return;
     }

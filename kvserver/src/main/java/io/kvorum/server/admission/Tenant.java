@@ -2,7 +2,7 @@ package io.kvorum.server.admission;
 
 /// The unit of fair sharing. All connections of a tenant draw on one share, so opening more of them
 /// gains a client nothing.
-public sealed interface Tenant {
+sealed interface Tenant {
   /// A user, or the common name of a verified client certificate.
   record Authenticated(String name) implements Tenant {}
 

@@ -41,10 +41,12 @@ import io.kvorum.proto.etcd.AuthenticateRequest;
 import io.kvorum.proto.etcd.AuthenticateResponse;
 import io.kvorum.proto.etcd.ResponseHeader;
 import io.kvorum.replica.auth.AuthState;
+import io.kvorum.replica.auth.Passwords;
 import io.kvorum.replica.auth.RequiredAccess;
 import io.kvorum.replica.command.AuthRefusal;
 import io.kvorum.replica.proto.command.AuthChange;
 import io.kvorum.replica.proto.command.LogCommand;
+import io.kvorum.server.net.EventLoops;
 import io.kvorum.server.rpc.AccessControl;
 import io.kvorum.server.rpc.ConfirmedReads;
 import io.kvorum.server.rpc.GrpcErrors;
@@ -79,12 +81,14 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
       ConfirmedReads reads,
       ResponseHeaders headers,
       AccessControl access,
-      Authenticator authenticator) {
+      EventLoops loops,
+      Passwords passwords,
+      Optional<SignedTokens> signed) {
     this.writes = writes;
     this.reads = reads;
     this.headers = headers;
     this.access = access;
-    this.authenticator = authenticator;
+    this.authenticator = new Authenticator(writes, access, headers, loops, passwords, signed);
   }
 
   @Override

@@ -31,7 +31,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /// Lets users log in with their passwords. Safe for any event loop.
-public final class Authenticator {
+final class Authenticator {
   private static final Logger log = LoggerFactory.getLogger(Authenticator.class);
 
   private static final Status PASSWORD_TOO_LONG =
@@ -48,7 +48,7 @@ public final class Authenticator {
   private final SecureRandom random = new SecureRandom();
 
   /// @param signed issues the tokens; if this is empty, they are issued through the log
-  public Authenticator(
+  Authenticator(
       Writes writes,
       AccessControl access,
       ResponseHeaders headers,

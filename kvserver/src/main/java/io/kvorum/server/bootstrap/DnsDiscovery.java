@@ -27,7 +27,7 @@ import org.slf4j.LoggerFactory;
 ///
 /// Ids are derived from the URLs, so all members find the same cluster, whatever the order of the
 /// records.
-public final class DnsDiscovery {
+final class DnsDiscovery {
   private static final Logger log = LoggerFactory.getLogger(DnsDiscovery.class);
 
   private final String self;

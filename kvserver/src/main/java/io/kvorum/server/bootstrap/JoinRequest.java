@@ -24,7 +24,7 @@ import org.slf4j.LoggerFactory;
 ///
 /// A learner that has lost its data is removed and added again. This is safe, because a learner has
 /// never voted.
-public final class JoinRequest {
+final class JoinRequest {
   private static final Logger log = LoggerFactory.getLogger(JoinRequest.class);
   private static final Duration PAUSE = Duration.ofSeconds(1);
 

@@ -30,7 +30,7 @@ import org.slf4j.LoggerFactory;
 ///
 /// The first ones to register form the cluster, and later ones are refused. A request that fails is
 /// repeated until it succeeds, at growing intervals.
-public final class Registry {
+final class Registry {
   private static final Logger log = LoggerFactory.getLogger(Registry.class);
   private static final Duration POLL = Duration.ofMillis(300);
   private static final int MAX_BACKOFF_EXPONENT = 8;

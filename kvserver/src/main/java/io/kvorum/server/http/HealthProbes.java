@@ -5,7 +5,7 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /// Answers questions about the health of a member. Any thread may call it, and it never blocks.
-public interface HealthProbes {
+interface HealthProbes {
   /// Returns the types of the alarms that are raised anywhere in the cluster, such as `NOSPACE`.
   List<String> alarms();
 

@@ -8,7 +8,7 @@ import java.io.InputStream;
 ///
 /// @param <M> the message type that the client reads
 
-public sealed interface Answer<M> {
+sealed interface Answer<M> {
   record Whole<M>(M message) implements Answer<M> {}
 
   /// The bytes can be sent only once.

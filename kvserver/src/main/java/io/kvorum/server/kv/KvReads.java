@@ -41,7 +41,7 @@ public final class KvReads {
     this.meter = meter;
   }
 
-  public void range(RangeRequest request, Reply<Answer<RangeResponse>> reply) {
+  void range(RangeRequest request, Reply<Answer<RangeResponse>> reply) {
     if (request.getSerializable()) {
       rangeNow(request, reply);
     } else {
@@ -54,7 +54,7 @@ public final class KvReads {
     ranges.answer(request, reply);
   }
 
-  public void txn(TxnRequest request, Reply<Answer<TxnResponse>> reply) {
+  void txn(TxnRequest request, Reply<Answer<TxnResponse>> reply) {
     if (TxnReads.isSerializable(request)) {
       transactions.answer(request, reply);
     } else {
@@ -69,8 +69,7 @@ public final class KvReads {
     lateAnswers.answer(late, reply, fill);
   }
 
-  public void rangeStream(
-      RangeRequest request, ServerCallStreamObserver<RangeStreamResponse> call) {
+  void rangeStream(RangeRequest request, ServerCallStreamObserver<RangeStreamResponse> call) {
     RangeStream stream = streams.open(request, call);
     if (request.getSerializable()) {
       start(stream);

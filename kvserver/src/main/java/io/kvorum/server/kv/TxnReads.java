@@ -28,7 +28,7 @@ import java.util.function.IntConsumer;
 
 /// Runs read-only transactions on one pinned state. They do not go through the log (spec/api.md
 /// §3.2).
-public final class TxnReads {
+final class TxnReads {
   private final LargeReads reads;
   private final ResponseHeaders headers;
   private final IntConsumer meter;

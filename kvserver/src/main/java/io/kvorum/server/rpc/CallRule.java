@@ -4,7 +4,7 @@ import io.kvorum.replica.auth.RequiredAccess;
 
 /// When the callers of a method are judged, once access control is on. Every method that a member
 /// serves needs a row in [#of]; a method without one is refused.
-public enum CallRule {
+enum CallRule {
   /// Never: anybody may call it.
   ANYBODY,
   /// When the request arrives, and again before the answer leaves, because it shows what the member

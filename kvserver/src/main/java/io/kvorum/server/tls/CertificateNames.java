@@ -21,7 +21,7 @@ import javax.naming.ldap.Rdn;
 /// @param commonName the common name of the subject, which counts only where a setting asks for it
 /// @param hosts DNS names, which may begin with `*.`
 /// @param addresses IP addresses
-public record CertificateNames(
+record CertificateNames(
     Optional<String> commonName, List<String> hosts, List<InetAddress> addresses) {
   private static final int DNS_NAME = 2;
   private static final int IP_ADDRESS = 7;

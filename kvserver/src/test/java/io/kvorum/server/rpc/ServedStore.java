@@ -41,7 +41,6 @@ import io.kvorum.replica.state.ClusterState;
 import io.kvorum.server.admission.FairExecutor;
 import io.kvorum.server.admission.ReadBudget;
 import io.kvorum.server.auth.AuthService;
-import io.kvorum.server.auth.Authenticator;
 import io.kvorum.server.cluster.ClusterService;
 import io.kvorum.server.kv.Compactions;
 import io.kvorum.server.kv.KvReads;
@@ -231,13 +230,9 @@ public final class ServedStore implements AutoCloseable {
             confirmed,
             headers,
             access,
-            new Authenticator(
-                writes,
-                access,
-                headers,
-                loops(),
-                new Passwords(threads, BCRYPT_COST),
-                Optional.empty())));
+            loops(),
+            new Passwords(threads, BCRYPT_COST),
+            Optional.empty()));
   }
 
   /// Returns the scripted alarms, members and version as if they were in the store.

@@ -1,10 +1,8 @@
-package io.kvorum.server.net;
+package io.kvorum.cli.server;
 
-import io.netty.util.internal.PlatformDependent;
-
-/// The process-wide pool of network buffers. Its limit is only a backstop behind the budgets of the
-/// clients: if it is reached, the connection that needs a buffer is closed.
-public final class NetworkMemory {
+/// Tunes Netty for a process that runs nothing but one member. Netty reads these system properties
+/// once per JVM, which is why the library leaves them alone.
+final class NettyProperties {
   private static final String BOUND = "io.netty.maxDirectMemory";
 
   /// The property that keeps Netty from pooling buffers above 16 KiB. Netty would set it even for a
@@ -23,28 +21,23 @@ public final class NetworkMemory {
   /// run members in their own JVM keep it.
   private static final String LEAK_DETECTION = "io.netty.leakDetection.level";
 
-  private NetworkMemory() {}
+  private NettyProperties() {}
 
-  /// Sets the limit for the whole process, and returns the limit in effect. Only a `main` method
-  /// may call this, before Netty is first used. Without it, the JVM's direct memory limit is the
-  /// backstop. System properties from the command line take precedence.
-  public static long limit(long bytes) {
-    setUnlessGiven(BOUND, Long.toString(bytes));
+  /// Sets the properties that the command line has not set. Must be called before Netty is used.
+  ///
+  /// @param directMemoryBytes caps the buffer pool, as a backstop behind the server's own budgets.
+  ///   If the cap is reached, the connection that needs a buffer is closed
+  static void apply(long directMemoryBytes) {
+    setUnlessGiven(BOUND, Long.toString(directMemoryBytes));
     setUnlessGiven(
         LOW_MEMORY, Boolean.toString(Runtime.getRuntime().maxMemory() < POOLING_HEAP_BYTES));
     setUnlessGiven(EVENTS, "false");
     setUnlessGiven(LEAK_DETECTION, "disabled");
-    return PlatformDependent.maxDirectMemory();
   }
 
   private static void setUnlessGiven(String property, String value) {
     if (System.getProperty(property) == null) {
       System.setProperty(property, value);
     }
-  }
-
-  /// Returns the number of bytes in use.
-  public static long usedBytes() {
-    return PlatformDependent.usedDirectMemory();
   }
 }

@@ -1,0 +1,49 @@
+package io.kvorum.embedding;
+
+import static com.tngtech.archunit.core.domain.JavaModifier.PUBLIC;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.tngtech.archunit.core.domain.JavaClass;
+import com.tngtech.archunit.core.domain.JavaClasses;
+import com.tngtech.archunit.core.importer.ClassFileImporter;
+import com.tngtech.archunit.core.importer.ImportOption;
+import org.junit.jupiter.api.Test;
+
+/// What an application that embeds the server can rely on (decision 46).
+class PublicApiTest {
+  private static final String API = "io.kvorum.server";
+  private static final JavaClasses CLASSES =
+      new ClassFileImporter()
+          .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
+          .importPackages(API);
+
+  @Test
+  void publicSignatures_compiled_useOnlyTheApiAndTheJdk() {
+    assertThat(
+            CLASSES.stream()
+                .filter(PublicApiTest::isApi)
+                .flatMap(type -> type.getMembers().stream())
+                .filter(member -> member.getModifiers().contains(PUBLIC))
+                .flatMap(member -> member.getAllInvolvedRawTypes().stream()))
+        .isNotEmpty()
+        .allMatch(type -> type.isPrimitive() || type.getName().startsWith("java.") || isApi(type));
+  }
+
+  @Test
+  void library_compiled_leavesProcessWideStateAlone() {
+    noClasses()
+        .should()
+        .callMethod(System.class, "setProperty", String.class, String.class)
+        .orShould()
+        .callMethod(Runtime.class, "addShutdownHook", Thread.class)
+        .orShould()
+        .dependOnClassesThat()
+        .resideInAnyPackage("ch.qos.logback..", "io.kvorum.cli..")
+        .check(CLASSES);
+  }
+
+  private static boolean isApi(JavaClass type) {
+    return type.getPackageName().equals(API) && type.getModifiers().contains(PUBLIC);
+  }
+}
