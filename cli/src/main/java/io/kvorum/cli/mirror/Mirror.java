@@ -43,11 +43,11 @@ public final class Mirror {
   private final Settings settings;
   private final KeyRange range;
   private final KeyRange progress;
-  private final Side source;
-  private final Side destination;
-  private final CopiedLeases leases;
+  private final RetryingClient source;
+  private final RetryingClient destination;
+  private final MirroredLeases leases;
   private final CompletableFuture<Void> stop;
-  private final Report report;
+  private final StatusLog report;
   private boolean mayReplace;
 
   /// What to copy.
@@ -72,12 +72,12 @@ public final class Mirror {
       CompletableFuture<Void> stop) {
     this.settings = settings;
     this.range = KeyRange.prefix(settings.prefix());
-    this.progress = Progress.key(settings.prefix());
-    this.source = new Side("the source", source, lines, stop);
-    this.destination = new Side("this cluster", destination, lines, stop);
-    this.leases = new CopiedLeases(this.source, this.destination);
+    this.progress = ProgressMarker.key(settings.prefix());
+    this.source = new RetryingClient("the source", source, lines, stop);
+    this.destination = new RetryingClient("this cluster", destination, lines, stop);
+    this.leases = new MirroredLeases(this.source, this.destination);
     this.stop = stop;
-    this.report = new Report(lines);
+    this.report = new StatusLog(lines);
     this.mayReplace = settings.replacesAll();
   }
 
@@ -90,26 +90,26 @@ public final class Mirror {
       try {
         leases.resume();
         return round();
-      } catch (BeginAgain e) {
+      } catch (ResyncException e) {
         report.say(e.getMessage() + "; comparing all keys");
       }
     }
   }
 
   private Equality round() throws InterruptedException {
-    Progress known = Progress.read(destination, progress);
+    ProgressMarker known = ProgressMarker.read(destination, progress);
     ResponseHeader newest = source.ask(client -> client.kv().get(anyKey())).getHeader();
     long cluster = newest.getClusterId();
     boolean goesOn = known.exists() && known.cluster() == cluster;
     long wanted = goesOn ? known.revision() : settings.restoredRevision();
     long revision = wanted > 0 && isKept(wanted) ? wanted : newest.getRevision();
-    Protection protection = new Protection(source, destination, range, progress);
+    DestinationCheck protection = new DestinationCheck(source, destination, range, progress);
     if (!mayReplace) {
       protect(protection, known, cluster, revision);
     }
 
-    OrderedWrites writes =
-        new OrderedWrites(destination, progress, known, cluster, settings.mostOperations());
+    WritePipeline writes =
+        new WritePipeline(destination, progress, known, cluster, settings.mostOperations());
     writes.write(List.of(), revision); // from now on, an earlier mirror cannot write any more
     writes.settle();
     protection.requireOtherCluster();
@@ -117,7 +117,7 @@ public final class Mirror {
 
     // The watch starts first, so that it also reports a restart of the source during the
     // comparison.
-    Arrivals arrivals = new Arrivals(revision);
+    SourceEvents arrivals = new SourceEvents(revision);
     Watcher watcher =
         source
             .client()
@@ -150,7 +150,8 @@ public final class Mirror {
     }
   }
 
-  private void protect(Protection protection, Progress known, long cluster, long revision) {
+  private void protect(
+      DestinationCheck protection, ProgressMarker known, long cluster, long revision) {
     if (known.exists() || settings.restoredRevision() == 0) {
       protection.requireOnlyCopies(known, cluster);
     } else if (revision == settings.restoredRevision()) {
@@ -163,10 +164,10 @@ public final class Mirror {
   }
 
   /// Makes the keys here equal to those of a revision of the source.
-  private void compare(long revision, OrderedWrites writes) {
+  private void compare(long revision, WritePipeline writes) {
     List<Op> changes = new ArrayList<>();
-    Pages there = new Pages(source, range, revision, this::prepare);
-    new Comparison(there, new Pages(destination, range, 0, _ -> {}))
+    RangeScanner there = new RangeScanner(source, range, revision, this::prepare);
+    new KeyDiff(there, new RangeScanner(destination, range, 0, _ -> {}))
         .forEachDifference(
             pair -> {
               if (pair.there().filter(leases::hasEnded).isPresent()) {
@@ -205,7 +206,7 @@ public final class Mirror {
     return Delete.of(KeyRange.key(pair.getKey()));
   }
 
-  private Equality follow(long cluster, Arrivals arrivals, OrderedWrites writes)
+  private Equality follow(long cluster, SourceEvents arrivals, WritePipeline writes)
       throws InterruptedException {
     long checkedNanos = System.nanoTime();
     while (!stop.isDone()) {
@@ -241,13 +242,14 @@ public final class Mirror {
 
   /// Starts a new round if the source was restored while the watch was disconnected. Its revision
   /// alone does not tell, because it may have passed `copied` again.
-  private void verifyAfterReconnect(long cluster, long copied, OrderedWrites writes) {
+  private void verifyAfterReconnect(long cluster, long copied, WritePipeline writes) {
     writes.settle();
     requireSameHistory(
         source.ask(client -> client.kv().get(anyKey())).getHeader(), cluster, copied);
     verify(
         copied,
-        key -> new BeginAgain("the key " + key + " differs from the source after a reconnect"));
+        key ->
+            new ResyncException("the key " + key + " differs from the source after a reconnect"));
   }
 
   /// Starts a new round if the source was restored or replaced. The watch cannot tell: it silently
@@ -256,10 +258,10 @@ public final class Mirror {
   /// @param now the header of a linearizable read that began after `copied` was received
   private static void requireSameHistory(ResponseHeader now, long cluster, long copied) {
     if (now.getClusterId() != cluster) {
-      throw new BeginAgain("the source is now cluster %x".formatted(now.getClusterId()));
+      throw new ResyncException("the source is now cluster %x".formatted(now.getClusterId()));
     }
     if (now.getRevision() < copied) {
-      throw new BeginAgain(
+      throw new ResyncException(
           "the source went back from revision %d to %d".formatted(copied, now.getRevision()));
     }
   }
@@ -267,9 +269,9 @@ public final class Mirror {
   /// Compares all keys without writing any, and throws `failure` of the first key that differs.
   private void verify(long revision, Function<String, RuntimeException> failure) {
     report.say("verifying all keys against revision " + revision + " of the source");
-    new Comparison(
-            new Pages(source, range, revision, leases::copyOf),
-            new Pages(destination, range, 0, _ -> {}))
+    new KeyDiff(
+            new RangeScanner(source, range, revision, leases::copyOf),
+            new RangeScanner(destination, range, 0, _ -> {}))
         .forEachDifference(
             pair -> {
               if (pair.there().filter(leases::hasEnded).isEmpty()) {
@@ -280,11 +282,12 @@ public final class Mirror {
   }
 
   /// Copies the changes that arrive next. Returns whether there were any.
-  private boolean copyNext(Arrivals arrivals, OrderedWrites writes) throws InterruptedException {
+  private boolean copyNext(SourceEvents arrivals, WritePipeline writes)
+      throws InterruptedException {
     leases.requireAll();
     List<Event> events =
         arrivals.next().stream()
-            .filter(event -> !Progress.isKeptIn(event.getKv().getKey()))
+            .filter(event -> !ProgressMarker.isKeptIn(event.getKv().getKey()))
             .toList();
     if (events.isEmpty()) {
       writes.settle();
@@ -306,7 +309,7 @@ public final class Mirror {
   }
 
   /// Copies the changes up to revision `newest`.
-  private void copyRest(long newest, Arrivals arrivals, OrderedWrites writes)
+  private void copyRest(long newest, SourceEvents arrivals, WritePipeline writes)
       throws InterruptedException {
     long deadlineNanos = System.nanoTime() + LAST_NANOS;
     while (arrivals.revision() < newest && System.nanoTime() < deadlineNanos) {

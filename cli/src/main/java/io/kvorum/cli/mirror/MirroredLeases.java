@@ -24,26 +24,26 @@ import java.util.stream.Stream;
 /// The leases of the copied keys. Each is granted here with the id and the TTL that it has at the
 /// source, and kept alive for as long as it lives there. So a key vanishes here only after it has
 /// vanished there.
-final class CopiedLeases {
+final class MirroredLeases {
   private static final long CHECK_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-  private final Side source;
-  private final Side destination;
+  private final RetryingClient source;
+  private final RetryingClient destination;
   private final Map<Long, KeepAlive> kept = new HashMap<>();
   private final Set<Long> lost = ConcurrentHashMap.newKeySet();
   private long checkedNanos = System.nanoTime();
 
-  CopiedLeases(Side source, Side destination) {
+  MirroredLeases(RetryingClient source, RetryingClient destination) {
     this.source = source;
     this.destination = destination;
   }
 
   /// Begins to renew the leases that an earlier round or mirror has copied, before they end here.
   void resume() {
-    Set<Long> here = ids(destination.ask(CopiedLeases::list));
+    Set<Long> here = ids(destination.ask(MirroredLeases::list));
     kept.keySet().stream().filter(id -> !here.contains(id)).toList().forEach(this::forget);
     lost.clear();
-    copy(ids(source.ask(CopiedLeases::list)).stream().filter(here::contains));
+    copy(ids(source.ask(MirroredLeases::list)).stream().filter(here::contains));
   }
 
   /// Copies the leases of these pairs.
@@ -54,8 +54,8 @@ final class CopiedLeases {
   private void copy(Stream<Long> ids) {
     List<Long> missing = ids.filter(id -> !kept.containsKey(id)).toList();
     List<LeaseTimeToLiveResponse> alive =
-        timesToLive(missing).stream().filter(CopiedLeases::exists).toList();
-    List<LeaseGrantResponse> _ = destination.askAll(alive, CopiedLeases::grant);
+        timesToLive(missing).stream().filter(MirroredLeases::exists).toList();
+    List<LeaseGrantResponse> _ = destination.askAll(alive, MirroredLeases::grant);
     for (LeaseTimeToLiveResponse lease : alive) {
       long id = lease.getID();
       KeepAlive renewal = destination.client().lease().keepAlive(id, ttl(lease));
@@ -117,7 +117,7 @@ final class CopiedLeases {
   /// Checks that no copied lease has ended here, which deletes its keys.
   void requireAll() {
     if (!lost.isEmpty()) {
-      throw new BeginAgain("a copied lease has ended here");
+      throw new ResyncException("a copied lease has ended here");
     }
   }
 
@@ -129,7 +129,7 @@ final class CopiedLeases {
       return;
     }
     checkedNanos = System.nanoTime();
-    Optional<Set<Long>> alive = source.askOnce(CopiedLeases::list).map(CopiedLeases::ids);
+    Optional<Set<Long>> alive = source.askOnce(MirroredLeases::list).map(MirroredLeases::ids);
     if (alive.isPresent()) {
       List<Long> missing = kept.keySet().stream().filter(id -> !alive.get().contains(id)).toList();
       timesToLive(missing).stream()

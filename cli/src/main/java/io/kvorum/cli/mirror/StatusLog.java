@@ -4,13 +4,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /// Tells the user what happens.
-final class Report {
+final class StatusLog {
   private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(30);
 
   private final Consumer<String> lines;
   private long lastNanos = System.nanoTime() - PAUSE_NANOS;
 
-  Report(Consumer<String> lines) {
+  StatusLog(Consumer<String> lines) {
     this.lines = lines;
   }
 

@@ -15,13 +15,13 @@ import java.util.function.Consumer;
 
 /// The pairs of a range in the order of their keys. They are read in pages of at most a thousand
 /// pairs, and of about a mebibyte.
-final class Pages {
+final class RangeScanner {
   private static final int MOST_PAIRS = 1000;
   private static final int FIRST_PAIRS = 100;
   private static final long WANTED_BYTES = 1 << 20;
   private static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
 
-  private final Side side;
+  private final RetryingClient side;
   private final long revision;
   private final Consumer<List<KeyValue>> whenRead;
   private final Queue<KeyValue> page = new ArrayDeque<>();
@@ -31,7 +31,8 @@ final class Pages {
 
   /// @param revision at which all pages are read; 0 for the newest, which may change meanwhile
   /// @param whenRead gets the pairs of each page before they are returned
-  Pages(Side side, KeyRange range, long revision, Consumer<List<KeyValue>> whenRead) {
+  RangeScanner(
+      RetryingClient side, KeyRange range, long revision, Consumer<List<KeyValue>> whenRead) {
     this.side = side;
     this.rest = range;
     this.revision = revision;
@@ -59,7 +60,7 @@ final class Pages {
       limit = Math.clamp(WANTED_BYTES * pairs.size() / answer.getSerializedSize(), 1, MOST_PAIRS);
     }
     List<KeyValue> copied =
-        pairs.stream().filter(pair -> !Progress.isKeptIn(pair.getKey())).toList();
+        pairs.stream().filter(pair -> !ProgressMarker.isKeptIn(pair.getKey())).toList();
     whenRead.accept(copied);
     page.addAll(copied);
   }
@@ -73,9 +74,9 @@ final class Pages {
         return side.ask(client -> client.kv().get(get));
       } catch (ClientException e) {
         if (e.code() == Status.Code.OUT_OF_RANGE) {
-          throw new BeginAgain("revision " + revision + " has been compacted at the source");
+          throw new ResyncException("revision " + revision + " has been compacted at the source");
         }
-        if (!Side.isTooLarge(e) || limit == 1) {
+        if (!RetryingClient.isTooLarge(e) || limit == 1) {
           throw e;
         }
         limit = Math.max(1, limit / 8);

@@ -15,13 +15,14 @@ import java.util.concurrent.CompletableFuture;
 ///
 /// @param range the keys that are copied
 /// @param progress the key with the progress
-record Protection(Side source, Side destination, KeyRange range, KeyRange progress) {
+record DestinationCheck(
+    RetryingClient source, RetryingClient destination, KeyRange range, KeyRange progress) {
   /// Enough to find a key that is copied among those with the progress of other mirrors.
   private static final int SOME_KEYS = 100;
 
   /// Requires that all keys here were written by mirrors of this source, except for those that have
   /// been deleted.
-  void requireOnlyCopies(Progress known, long cluster) {
+  void requireOnlyCopies(ProgressMarker known, long cluster) {
     if (known.exists() && known.cluster() != cluster) {
       throw new MirrorFailure(
           "the keys here are a copy of cluster %x, and the source is cluster %x; --overwrite replaces them"
@@ -31,13 +32,13 @@ record Protection(Side source, Side destination, KeyRange range, KeyRange progre
     Optional<ByteString> foreign =
         destination.ask(client -> client.kv().get(changed)).getKvsList().stream()
             .map(KeyValue::getKey)
-            .filter(key -> !Progress.isKeptIn(key))
+            .filter(key -> !ProgressMarker.isKeptIn(key))
             .findFirst();
     if (foreign.isEmpty()) {
       return;
     }
-    if (!Progress.read(destination, progress).value().equals(known.value())) {
-      throw new BeginAgain("an earlier mirror was still writing");
+    if (!ProgressMarker.read(destination, progress).value().equals(known.value())) {
+      throw new ResyncException("an earlier mirror was still writing");
     }
     throw new MirrorFailure(
         text(foreign.get())
@@ -49,8 +50,9 @@ record Protection(Side source, Side destination, KeyRange range, KeyRange progre
   /// Requires that the keys here are those that the source had at `revision`. Only keys with leases
   /// may be missing, because these may have ended since the restore.
   void requireRestored(long revision) {
-    new Comparison(
-            new Pages(source, range, revision, _ -> {}), new Pages(destination, range, 0, _ -> {}))
+    new KeyDiff(
+            new RangeScanner(source, range, revision, _ -> {}),
+            new RangeScanner(destination, range, 0, _ -> {}))
         .forEachDifference(
             pair -> {
               boolean mayHaveEnded =
@@ -68,7 +70,7 @@ record Protection(Side source, Side destination, KeyRange range, KeyRange progre
   /// own changes again and again. The ids of clusters do not help: they are equal if both were
   /// started with the default settings.
   void requireOtherCluster() {
-    ByteString here = Progress.read(destination, progress).value();
+    ByteString here = ProgressMarker.read(destination, progress).value();
     if (here.equals(source.ask(this::progressOrNone))) {
       throw new MirrorFailure("--from names this cluster; it must name another one");
     }

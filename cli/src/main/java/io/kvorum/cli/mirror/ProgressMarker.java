@@ -20,7 +20,7 @@ import java.util.regex.Pattern;
 /// @param cluster the id of the source's cluster
 /// @param revision a revision of the source
 /// @param writtenAt the revision here at which the key was written
-record Progress(ByteString value, long cluster, long revision, long writtenAt) {
+record ProgressMarker(ByteString value, long cluster, long revision, long writtenAt) {
   private static final ByteString FOLDER = ByteString.copyFromUtf8("kvorum/mirror/");
   private static final Pattern VALUE = Pattern.compile("([0-9a-f]{1,16}) ([0-9]{1,18}) .*");
 
@@ -39,10 +39,10 @@ record Progress(ByteString value, long cluster, long revision, long writtenAt) {
     return ByteString.copyFromUtf8(Long.toHexString(cluster) + " " + revision + " " + transaction);
   }
 
-  static Progress read(Side destination, KeyRange key) {
+  static ProgressMarker read(RetryingClient destination, KeyRange key) {
     RangeResponse found = destination.ask(client -> client.kv().get(Get.of(key)));
     if (found.getKvsCount() == 0) {
-      return new Progress(ByteString.EMPTY, 0, 0, 0);
+      return new ProgressMarker(ByteString.EMPTY, 0, 0, 0);
     }
     KeyValue pair = found.getKvs(0);
     Matcher value = VALUE.matcher(pair.getValue().toString(StandardCharsets.ISO_8859_1));
@@ -50,7 +50,7 @@ record Progress(ByteString value, long cluster, long revision, long writtenAt) {
       throw new MirrorFailure(
           "the key " + pair.getKey().toString(StandardCharsets.ISO_8859_1) + " is not of a mirror");
     }
-    return new Progress(
+    return new ProgressMarker(
         pair.getValue(),
         Long.parseUnsignedLong(value.group(1), 16),
         Long.parseLong(value.group(2)),

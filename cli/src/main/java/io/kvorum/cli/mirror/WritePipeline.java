@@ -20,18 +20,18 @@ import java.util.concurrent.ThreadLocalRandom;
 
 /// Writes changes in order, each of them exactly once, with many transactions under way at a time.
 ///
-/// Each transaction stores a [Progress], and requires the one that the transaction before it has
-/// stored. So it has no effect before its turn, and none if it arrives twice. When the outcome of a
-/// transaction is unknown, the stored progress shows which ones have been carried out. The others
-/// are sent again.
-final class OrderedWrites {
+/// Each transaction stores a [ProgressMarker], and requires the one that the transaction before it
+/// has stored. So it has no effect before its turn, and none if it arrives twice. When the outcome
+/// of a transaction is unknown, the stored progress shows which ones have been carried out. The
+/// others are sent again.
+final class WritePipeline {
   private static final int MOST_UNDER_WAY = 64;
   private static final long MOST_BYTES = 1 << 20;
 
   /// After so many transactions without trouble, one more may be under way.
   private static final int CALM = 500;
 
-  private final Side destination;
+  private final RetryingClient destination;
   private final KeyRange progress;
   private final long cluster;
   private final int mostChanges;
@@ -46,8 +46,12 @@ final class OrderedWrites {
   /// @param before the progress that is stored now
   /// @param cluster the id of the source's cluster
   /// @param mostOperations how many operations a transaction may have
-  OrderedWrites(
-      Side destination, KeyRange progress, Progress before, long cluster, int mostOperations) {
+  WritePipeline(
+      RetryingClient destination,
+      KeyRange progress,
+      ProgressMarker before,
+      long cluster,
+      int mostOperations) {
     this.destination = destination;
     this.progress = progress;
     this.newest = before.value();
@@ -79,7 +83,7 @@ final class OrderedWrites {
   }
 
   private void writeAtOnce(List<Op> changes, long revision) {
-    ByteString after = Progress.value(cluster, revision, writer + "-" + ++steps);
+    ByteString after = ProgressMarker.value(cluster, revision, writer + "-" + ++steps);
     List<Op> operations = new ArrayList<>(changes);
     operations.add(Put.of(progress.key(), after));
     Guard turn =
@@ -126,7 +130,7 @@ final class OrderedWrites {
     } catch (CompletionException e) {
       if (e.getCause() instanceof ClientException failure
           && failure.code() == Status.Code.NOT_FOUND) {
-        throw new BeginAgain("a copied lease has ended here");
+        throw new ResyncException("a copied lease has ended here");
       }
       destination.endure(e);
       return false;
@@ -142,10 +146,10 @@ final class OrderedWrites {
     for (Sent sent : underWay) {
       boolean _ = sent.answer().handle((_, _) -> true).join();
     }
-    ByteString stored = Progress.read(destination, progress).value();
+    ByteString stored = ProgressMarker.read(destination, progress).value();
     if (!stored.equals(underWay.getFirst().step().before())
         && underWay.stream().noneMatch(sent -> sent.step().after().equals(stored))) {
-      throw new BeginAgain("another mirror has written the same keys");
+      throw new ResyncException("another mirror has written the same keys");
     }
     while (!underWay.isEmpty() && !underWay.getLast().step().after().equals(stored)) {
       waiting.addFirst(underWay.removeLast().step());

@@ -20,7 +20,7 @@ import java.util.function.Supplier;
 ///
 /// If a cluster does not answer the very first request, the mirror ends: the address is probably
 /// wrong.
-final class Side {
+final class RetryingClient {
   private static final long PAUSE_MILLIS = 500;
   private static final int MOST_AT_ONCE = 256;
 
@@ -37,15 +37,15 @@ final class Side {
   private final String name;
   private final Client client;
   private final CompletableFuture<Void> stop;
-  private final Report report;
+  private final StatusLog report;
   private boolean hasAnswered;
 
   /// @param stop completes when the mirror is asked to end; then nothing is repeated any more
-  Side(String name, Client client, Consumer<String> lines, CompletableFuture<Void> stop) {
+  RetryingClient(String name, Client client, Consumer<String> lines, CompletableFuture<Void> stop) {
     this.name = name;
     this.client = client;
     this.stop = stop;
-    this.report = new Report(lines);
+    this.report = new StatusLog(lines);
   }
 
   Client client() {

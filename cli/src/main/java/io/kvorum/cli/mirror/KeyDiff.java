@@ -8,7 +8,7 @@ import java.util.function.Consumer;
 
 /// Finds the keys that are not the same in two clusters. Both are read in the order of their keys,
 /// so only one page of each is in memory.
-record Comparison(Pages there, Pages here) {
+record KeyDiff(RangeScanner there, RangeScanner here) {
   private static final Comparator<ByteString> ORDER =
       ByteString.unsignedLexicographicalComparator();
 

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Hands the events of the source over to the thread that copies them. If that thread is slower
 /// than the source, the client's thread waits, and the client pauses the watch.
-final class Arrivals implements WatchListener {
+final class SourceEvents implements WatchListener {
   private static final int WAIT_MILLIS = 100;
 
   /// Events, and the revision up to which there are no others.
@@ -27,7 +27,7 @@ final class Arrivals implements WatchListener {
   private long revision;
 
   /// @param revision the one before the first that is watched
-  Arrivals(long revision) {
+  SourceEvents(long revision) {
     this.revision = revision;
   }
 
@@ -78,7 +78,8 @@ final class Arrivals implements WatchListener {
       return List.of();
     }
     if (reason.code() == Status.Code.OUT_OF_RANGE) {
-      throw new BeginAgain("changes have been compacted at the source before they were copied");
+      throw new ResyncException(
+          "changes have been compacted at the source before they were copied");
     }
     throw reason;
   }
