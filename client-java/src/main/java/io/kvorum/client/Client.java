@@ -1,5 +1,6 @@
 package io.kvorum.client;
 
+import io.grpc.ClientInterceptor;
 import io.grpc.SynchronizationContext;
 import io.grpc.netty.NettyChannelBuilder;
 import io.kvorum.client.tls.Certificates;
@@ -8,6 +9,7 @@ import io.netty.channel.EventLoopGroup;
 import io.netty.channel.socket.SocketChannel;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Executor;
@@ -47,7 +49,11 @@ public final class Client implements AutoCloseable {
             builder.encryption(),
             timer,
             builder.eventLoops,
-            channel -> channel.executor(executor).maxInboundMessageSize(builder.maxAnswerBytes));
+            channel ->
+                channel
+                    .executor(executor)
+                    .maxInboundMessageSize(builder.maxAnswerBytes)
+                    .intercept(builder.interceptors));
     Resources resources =
         new Resources(endpoints, login(builder), builder.retryPolicy, timer, executor);
     Calls calls = new Calls(resources, builder.callTimeout);
@@ -192,6 +198,7 @@ public final class Client implements AutoCloseable {
     private RetryPolicy retryPolicy = RetryPolicy.STANDARD;
     private int maxAnswerBytes = 64 << 20;
     private @Nullable Executor executor;
+    private final List<ClientInterceptor> interceptors = new ArrayList<>();
     private Consumer<NettyChannelBuilder> eventLoops = channel -> {};
     private @Nullable Path authorities;
     private @Nullable Path certificate;
@@ -232,6 +239,13 @@ public final class Client implements AutoCloseable {
     /// tasks while the client is open.
     public Builder executor(Executor threads) {
       executor = threads;
+      return this;
+    }
+
+    /// Adds a gRPC interceptor to every connection, for example for tracing or to route calls to an
+    /// in-process server in tests. The interceptor added last runs first.
+    public Builder interceptor(ClientInterceptor interceptor) {
+      interceptors.add(interceptor);
       return this;
     }
 
