@@ -1,6 +1,7 @@
 package io.kvorum.e2e;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -100,9 +101,24 @@ class LauncherIT {
     Processes.run("mkfifo", checkout.resolve("go").toString());
   }
 
+  /// Killing process trees is not enough: a launcher that is waiting for the build lock may fork
+  /// just before it is killed, and its orphan would wait for the fake Maven forever.
   @AfterEach
   void stop() {
-    started.forEach(process -> Processes.killTree(process.toHandle()));
+    started.forEach(Process::destroyForcibly);
+    await()
+        .atMost(Duration.ofMinutes(1))
+        .until(
+            () -> {
+              List<ProcessHandle> survivors =
+                  ProcessHandle.allProcesses().filter(this::runsFromTestDirectory).toList();
+              survivors.forEach(ProcessHandle::destroyForcibly);
+              return survivors.isEmpty();
+            });
+  }
+
+  private boolean runsFromTestDirectory(ProcessHandle process) {
+    return process.info().commandLine().orElse("").contains(directory + "/");
   }
 
   private static void script(Path file, String text) throws IOException {
