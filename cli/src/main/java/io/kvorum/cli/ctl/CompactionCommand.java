@@ -1,38 +1,30 @@
 package io.kvorum.cli.ctl;
 
-import io.kvorum.cli.ctl.flag.Flag;
-import io.kvorum.cli.ctl.golang.BadText;
-import io.kvorum.cli.ctl.golang.Numbers;
+import static io.kvorum.cli.command.Rpcs.await;
+
+import io.kvorum.cli.command.CommandContext;
 import io.kvorum.client.Kv;
-import java.util.List;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
 
-/// `compaction`: discards history.
-final class CompactionCommand {
-  private CompactionCommand() {}
+@Command(name = "compaction", description = "Discard the history before a revision.")
+final class CompactionCommand implements Runnable {
+  private final CommandContext context;
 
-  static Command command() {
-    return new Command(
-        "compaction",
-        "<revision>",
-        "Discards the history before a revision.",
-        List.of(Flag.toggle("physical", "wait until it is deleted from the disk")),
-        CompactionCommand::run);
+  @Parameters private long revision;
+
+  @Option(names = "--physical", description = "Wait until the data is removed from disk.")
+  private boolean physical;
+
+  CompactionCommand(CommandContext context) {
+    this.context = context;
   }
 
-  private static void run(Invocation call) {
-    if (call.given().words().size() != 1) {
-      throw Failure.badArguments("compaction command needs 1 argument");
-    }
-    long revision;
-    try {
-      revision = Numbers.signed(call.given().words().get(0), 10);
-    } catch (BadText e) {
-      throw new Failure(Failure.FAILED, String.valueOf(e.getMessage()));
-    }
-    Kv kv = call.client().kv();
-    var _ =
-        Invocation.await(
-            call.given().isOn("physical") ? kv.compactPhysically(revision) : kv.compact(revision));
-    call.streams().output().append("compacted revision " + revision + "\n");
+  @Override
+  public void run() {
+    Kv kv = context.client().kv();
+    await(physical ? kv.compactPhysically(revision) : kv.compact(revision));
+    context.println("compacted revision " + revision);
   }
 }

@@ -1,77 +1,77 @@
 package io.kvorum.cli.ctl;
 
-import io.kvorum.cli.ctl.flag.Flag;
-import java.util.ArrayList;
-import java.util.LinkedHashSet;
-import java.util.List;
-import java.util.Set;
+import static java.util.stream.Collectors.joining;
+
+import java.io.PrintWriter;
+import java.util.stream.Stream;
 import picocli.AutoComplete;
 import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
 
-/// `completion`: prints a script with which a shell completes commands and flags.
-final class CompletionCommand {
-  private static final String SHELL = "kvorum";
-
-  private CompletionCommand() {}
-
-  static Command command() {
-    return new Command(
-        "completion",
-        "bash|zsh|fish",
-        "Prints a completion script: source <(kvorum ctl completion bash)",
-        List.of(),
-        CompletionCommand::run);
+@Command(
+    name = "completion",
+    description = "Print a shell completion script: source <(kvorum ctl completion bash)")
+final class CompletionCommand implements Runnable {
+  private enum Shell {
+    BASH,
+    ZSH,
+    FISH
   }
 
-  private static void run(Invocation call) {
-    List<String> words = call.given().words();
-    String shell = words.size() == 1 ? words.get(0) : "";
-    call.streams()
-        .output()
-        .append(
-            switch (shell) {
-              // The script for bash contains what zsh needs to run it.
-              case "bash", "zsh" -> AutoComplete.bash(SHELL, new CommandLine(Help.tree(SHELL)));
-              case "fish" -> fish();
-              default ->
-                  throw new Failure(Failure.FAILED, "completion needs one of bash, zsh and fish");
-            });
-  }
+  @SuppressWarnings("NullAway.Init") // injected by picocli
+  @Spec
+  private CommandSpec spec;
 
-  private static String fish() {
-    StringBuilder script = new StringBuilder("complete -c " + SHELL + " -f\n");
-    line(script, "__fish_use_subcommand", "-a ctl");
-    Set<String> firstWords = new LinkedHashSet<>();
-    Commands.NAMES.forEach(name -> firstWords.add(name.split(" ", -1)[0]));
-    String noneYet = "not __fish_seen_subcommand_from " + String.join(" ", firstWords);
-    line(script, seen("ctl") + "; and " + noneYet, "-a '" + String.join(" ", firstWords) + "'");
-    for (String name : Commands.NAMES) {
-      Command command = Commands.named(name);
-      List<String> conditions = new ArrayList<>(List.of(seen("ctl")));
-      String[] words = name.split(" ", -1);
-      conditions.add(seen(words[0]));
-      if (words.length == 2) {
-        line(script, String.join("; and ", conditions), "-a " + words[1]);
-        conditions.add(seen(words[1]));
+  @Parameters(paramLabel = "bash|zsh|fish")
+  private Shell shell = Shell.BASH;
+
+  @Override
+  public void run() {
+    PrintWriter out = spec.commandLine().getOut();
+    CommandSpec ctl = spec.parent().name("ctl");
+    CommandSpec kvorum = CommandSpec.create().name("kvorum").addSubcommand("ctl", ctl);
+    switch (shell) {
+      // picocli's bash script also works in zsh.
+      case BASH, ZSH -> out.print(AutoComplete.bash("kvorum", new CommandLine(kvorum)));
+      case FISH -> {
+        out.println("complete -c kvorum -f");
+        printFish(out, kvorum, "true");
       }
-      command.flags().forEach(flag -> flag(script, String.join("; and ", conditions), flag));
     }
-    GlobalFlags.ALL.forEach(flag -> flag(script, seen("ctl"), flag));
-    return script.toString();
+    out.flush();
   }
 
-  private static String seen(String word) {
-    return "__fish_seen_subcommand_from " + word;
-  }
-
-  private static void flag(StringBuilder script, String condition, Flag flag) {
-    String letter = flag.letter() == 0 ? "" : " -s " + flag.letter();
-    String value = flag.kind() == Flag.Kind.SWITCH ? "" : " -r";
-    String purpose = flag.purpose().replace("'", "\\'");
-    line(script, condition, "-l " + flag.name() + letter + value + " -d '" + purpose + "'");
-  }
-
-  private static void line(StringBuilder script, String condition, String completion) {
-    script.append("complete -c " + SHELL + " -n '" + condition + "' " + completion + "\n");
+  /// Prints the completions for `command`, which apply when the fish expression `condition` holds.
+  private static void printFish(PrintWriter out, CommandSpec command, String condition) {
+    for (OptionSpec option : command.options()) {
+      if (!option.inherited() && !option.hidden()) {
+        String names =
+            Stream.of(option.names())
+                .map(name -> name.replaceFirst("^--", "-l ").replaceFirst("^-(.)$", "-s $1"))
+                .collect(joining(" "));
+        String description = option.description()[0].replace("'", "\\'");
+        out.printf(
+            "complete -c kvorum -n '%s' %s%s -d '%s'%n",
+            condition, names, option.arity().max() > 0 ? " -r" : "", description);
+      }
+    }
+    String subcommands = String.join(" ", command.subcommands().keySet());
+    if (!subcommands.isEmpty()) {
+      out.printf(
+          "complete -c kvorum -n '%s; and not __fish_seen_subcommand_from %s' -a '%2$s'%n",
+          condition, subcommands);
+    }
+    command
+        .subcommands()
+        .forEach(
+            (name, subcommand) ->
+                printFish(
+                    out,
+                    subcommand.getCommandSpec(),
+                    condition + "; and __fish_seen_subcommand_from " + name));
   }
 }

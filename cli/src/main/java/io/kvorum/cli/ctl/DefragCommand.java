@@ -1,48 +1,33 @@
 package io.kvorum.cli.ctl;
 
-import io.kvorum.cli.ctl.golang.Durations;
-import io.kvorum.client.ClientException;
+import static io.kvorum.cli.command.Rpcs.await;
+
+import io.kvorum.cli.command.CommandContext;
+import io.kvorum.cli.config.GoDuration;
+import io.kvorum.client.Maintenance;
 import java.time.Duration;
-import java.util.List;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 
-/// `defrag`: makes members return unused disk space to the file system, one after the other.
-final class DefragCommand {
-  private DefragCommand() {}
+@Command(name = "defrag", description = "Reclaim unused disk space, one member at a time.")
+final class DefragCommand implements Runnable {
+  private final CommandContext context;
 
-  static Command command() {
-    return new Command(
-        "defrag",
-        "",
-        "Makes members return unused disk space.",
-        List.of(AskedEndpoints.CLUSTER),
-        DefragCommand::run);
+  @Mixin private ClusterOption cluster = new ClusterOption();
+
+  DefragCommand(CommandContext context) {
+    this.context = context;
   }
 
-  private static void run(Invocation call) {
-    boolean hasFailed = false;
-    for (String endpoint : AskedEndpoints.of(call)) {
-      var maintenance = call.client(endpoint).maintenance();
-      long start = System.nanoTime();
-      try {
-        var _ = Invocation.await(maintenance.defragment());
-        call.streams()
-            .output()
-            .append("Finished defragmenting etcd member[" + endpoint + "]. took " + since(start))
-            .append('\n');
-      } catch (ClientException e) {
-        hasFailed = true;
-        call.streams()
-            .errors()
-            .append("Failed to defragment etcd member[" + endpoint + "]. took " + since(start))
-            .append(". (" + Problems.text(e) + ")\n");
-      }
-    }
-    if (hasFailed) {
-      throw Failure.silent(Failure.FAILED);
-    }
+  @Override
+  public void run() {
+    ClusterOption.requireNoFailures(cluster.forEachEndpoint(context, this::defragment));
   }
 
-  private static String since(long startNanos) {
-    return Durations.format(Duration.ofNanos(System.nanoTime() - startNanos));
+  private void defragment(String endpoint, Maintenance member) {
+    long startNanos = System.nanoTime();
+    await(member.defragment());
+    String took = GoDuration.format(Duration.ofNanos(System.nanoTime() - startNanos));
+    context.println("Finished defragmenting etcd member[" + endpoint + "]. took " + took);
   }
 }

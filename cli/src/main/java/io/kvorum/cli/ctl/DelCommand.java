@@ -1,56 +1,58 @@
 package io.kvorum.cli.ctl;
 
-import io.kvorum.cli.ctl.flag.Flag;
-import io.kvorum.cli.ctl.flag.Given;
-import io.kvorum.cli.ctl.golang.Quoted;
+import static io.kvorum.cli.output.Formatting.quote;
+
+import com.google.protobuf.ByteString;
+import io.kvorum.cli.command.CommandContext;
 import io.kvorum.client.Delete;
-import java.util.List;
+import java.time.Duration;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
 
-/// `del`: deletes a key or a range.
-final class DelCommand {
-  static final List<Flag> FLAGS =
-      List.of(
-          Flag.toggle("prefix", "all keys that begin with <key>"),
-          Flag.toggle("from-key", "all keys from <key> on"),
-          Flag.toggle("range", "delete a range without a pause to interrupt it"),
-          Flag.toggle("prev-kv", "show the deleted pairs"));
+@Command(name = "del", description = "Delete a key or a range of keys.")
+final class DelCommand implements Callable<Integer> {
+  /// Gives the user time to abort `del a b`, which is easily mistaken for deleting two keys.
+  private static final Duration RANGE_DELAY = Duration.ofSeconds(2);
 
-  /// How long the command waits before it deletes a range, so that the user can interrupt it.
-  private static final long SECOND_THOUGHT_MILLIS = 2000;
+  private final CommandContext context;
 
-  private DelCommand() {}
+  @Parameters(index = "0")
+  private ByteString key = ByteString.EMPTY;
 
-  static Command command() {
-    return new Command(
-        "del", "<key> [range_end]", "Deletes a key or a range of keys.", FLAGS, DelCommand::run);
+  @Parameters(index = "1", arity = "0..1", paramLabel = "<range_end>")
+  private @Nullable ByteString end;
+
+  @Mixin private KeyRangeOptions range = new KeyRangeOptions();
+
+  @Option(names = "--range", description = "Delete up to <range_end> without a warning and delay.")
+  private boolean rangeConfirmed;
+
+  @Option(names = "--prev-kv", description = "Print the deleted key-values.")
+  private boolean prevKv;
+
+  DelCommand(CommandContext context) {
+    this.context = context;
   }
 
-  private static void run(Invocation call) throws InterruptedException {
-    Delete delete = request(call.given(), call.streams());
-    var response = Invocation.await(call.client().kv().delete(delete));
-    call.form().delete(response);
+  @Override
+  public Integer call() throws InterruptedException {
+    Delete delete = request();
+    context.print(context.client().kv().delete(delete));
+    return 0;
   }
 
-  static Delete request(Given given, Streams streams) throws InterruptedException {
-    List<String> words = given.words();
-    if (words.isEmpty() || words.size() > 2) {
-      throw Failure.badArguments(
-          "del command needs one argument as key and an optional argument as range_end");
+  Delete request() throws InterruptedException {
+    Delete delete = Delete.of(range.toRange(key, end));
+    if (end != null && !rangeConfirmed) {
+      context.warn(
+          "Warning: deleting all keys in [%s, %s) in %d seconds. Press Ctrl-C to cancel, or pass --range to skip this delay."
+              .formatted(quote(key), quote(end), RANGE_DELAY.toSeconds()));
+      Thread.sleep(RANGE_DELAY);
     }
-    KeyRanges.refuseTwoKinds(given);
-    Delete delete = Delete.of(KeyRanges.of(given));
-    if (words.size() == 2 && !given.isOn("range")) {
-      streams
-          .errors()
-          .append("Warning: Keys between ")
-          .append(Quoted.quote(words.get(0)))
-          .append(" and ")
-          .append(Quoted.quote(words.get(1)))
-          .append(" will be deleted. Please interrupt the command within next 2 seconds to cancel.")
-          .append(" You can provide `--range` flag to avoid the delay.\n")
-          .flush();
-      Thread.sleep(SECOND_THOUGHT_MILLIS);
-    }
-    return given.isOn("prev-kv") ? delete.withPrevious() : delete;
+    return prevKv ? delete.withPrevious() : delete;
   }
 }

@@ -1,145 +1,153 @@
 package io.kvorum.cli.ctl;
 
-import io.kvorum.cli.ctl.flag.Flag;
-import io.kvorum.cli.ctl.flag.Given;
-import io.kvorum.cli.ctl.form.Form;
-import io.kvorum.cli.ctl.form.SimpleForm;
-import io.kvorum.cli.ctl.golang.Quoted;
-import io.kvorum.client.Client;
+import static io.kvorum.cli.command.Rpcs.await;
+
+import com.google.protobuf.ByteString;
+import io.kvorum.cli.command.CommandContext;
+import io.kvorum.cli.command.CommandException;
+import io.kvorum.cli.command.ExitCode;
+import io.kvorum.cli.output.OutputFormat;
 import io.kvorum.client.Get;
 import io.kvorum.client.KeyRange;
 import io.kvorum.client.Kv;
+import io.kvorum.proto.etcd.RangeRequest;
 import io.kvorum.proto.etcd.RangeRequest.SortOrder;
 import io.kvorum.proto.etcd.RangeRequest.SortTarget;
 import io.kvorum.proto.etcd.RangeResponse;
-import java.util.List;
-import java.util.Locale;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
 
-/// `get`: reads a key or a range.
-final class GetCommand {
-  static final List<Flag> FLAGS =
-      List.of(
-          Flag.toggle("prefix", "all keys that begin with <key>"),
-          Flag.toggle("from-key", "all keys from <key> on"),
-          Flag.number("limit", 0, "read at most this many keys"),
-          Flag.number("rev", 0, "read the keys as they were at this revision"),
-          Flag.text("order", "", "ASCEND or DESCEND"),
-          Flag.text("sort-by", "", "CREATE, KEY, MODIFY, VALUE or VERSION"),
-          Flag.text("consistency", "l", "l: linearizable; s: what the asked member has"),
-          Flag.toggle("keys-only", "print keys without values"),
-          Flag.toggle("count-only", "print only the number of keys (with -w fields)"),
-          Flag.toggle("stream", "let the server send a large answer in pieces"),
-          Flag.toggle("print-value-only", "print values without keys (with -w simple)"),
-          Flag.number("min-create-rev", 0, "only keys created at this revision or later"),
-          Flag.number("max-create-rev", 0, "only keys created at this revision or earlier"),
-          Flag.number("min-mod-rev", 0, "only keys last changed at this revision or later"),
-          Flag.number("max-mod-rev", 0, "only keys last changed at this revision or earlier"));
-
-  private GetCommand() {}
-
-  static Command command() {
-    return new Command(
-        "get", "<key> [range_end]", "Reads a key or a range of keys.", FLAGS, GetCommand::run);
+@Command(name = "get", description = "Get a key or a range of keys.")
+final class GetCommand implements Runnable {
+  private enum Order {
+    ASCEND,
+    DESCEND
   }
 
-  private static void run(Invocation call) {
-    Given given = call.given();
-    Get get = request(given);
-    Client client = call.client();
-    Kv kv = client.kv();
-    RangeResponse response =
-        Invocation.await(given.isOn("stream") ? kv.getInPieces(get) : kv.get(get));
-    Form form = call.form();
-    if (given.isOn("count-only") && !form.name().equals("fields")) {
-      throw Failure.badArguments("--count-only is only for `--write-out=fields`");
+  private enum SortBy {
+    KEY(SortTarget.KEY),
+    CREATE(SortTarget.CREATE),
+    MODIFY(SortTarget.MOD),
+    VALUE(SortTarget.VALUE),
+    VERSION(SortTarget.VERSION);
+
+    private final SortTarget target;
+
+    SortBy(SortTarget target) {
+      this.target = target;
     }
-    if (given.isOn("print-value-only")) {
-      if (!(form instanceof SimpleForm simple)) {
-        throw Failure.badArguments("print-value-only is only for `--write-out=simple`");
-      }
-      form = simple.withoutKeys();
-    }
-    form.get(response);
   }
 
-  static Get request(Given given) {
-    List<String> words = given.words();
-    if (words.isEmpty()) {
-      throw Failure.badArguments(
-          "get command needs one argument as key and an optional argument as range_end");
-    }
-    KeyRanges.refuseTwoKinds(given);
-    if (given.isOn("keys-only") && given.isOn("count-only")) {
-      throw Failure.badArguments(
-          "`--keys-only` and `--count-only` cannot be set at the same time, choose one");
-    }
-    boolean isSerializable = isSerializable(given);
-    KeyRange keys = KeyRanges.of(given);
-    Get get = Get.of(keys).limit(given.number("limit"));
-    if (isSerializable) {
-      get = get.serializable();
-    }
-    if (given.number("rev") > 0) {
-      get = get.revision(given.number("rev"));
-    }
-    get = get.sorted(target(given.text("sort-by")), order(given.text("order")));
-    if (given.isOn("keys-only")) {
-      get = get.keysOnly();
-    }
-    if (given.isOn("count-only")) {
-      get = get.countOnly();
-    }
-    return between(get, given);
+  private final CommandContext context;
+
+  @Parameters(index = "0")
+  private ByteString key = ByteString.EMPTY;
+
+  @Parameters(index = "1", arity = "0..1", paramLabel = "<range_end>")
+  private @Nullable ByteString end;
+
+  @Mixin private KeyRangeOptions range = new KeyRangeOptions();
+  @Mixin private ConsistencyOption consistency = new ConsistencyOption();
+
+  @Option(names = "--limit", description = "Return at most this many keys.")
+  private long limit;
+
+  @Option(names = "--rev", description = "Read at this revision.")
+  private long revision;
+
+  @Option(names = "--order", description = "Sort order: ASCEND or DESCEND.")
+  private @Nullable Order order;
+
+  @Option(
+      names = "--sort-by",
+      paramLabel = "<field>",
+      description = "Sort by KEY (default), CREATE, MODIFY, VALUE or VERSION.")
+  private SortBy sortBy = SortBy.KEY;
+
+  @Option(names = "--keys-only", description = "Omit the values.")
+  private boolean keysOnly;
+
+  @Option(names = "--count-only", description = "Return only the count. Requires -w fields.")
+  private boolean countOnly;
+
+  @Option(names = "--print-value-only", description = "Omit the keys. Requires -w simple.")
+  private boolean valuesOnly;
+
+  @Option(names = "--stream", description = "Receive the response in chunks.")
+  private boolean stream;
+
+  @Option(
+      names = "--min-create-rev",
+      paramLabel = "<revision>",
+      description = "Minimum create revision.")
+  private long minCreateRevision;
+
+  @Option(
+      names = "--max-create-rev",
+      paramLabel = "<revision>",
+      description = "Maximum create revision.")
+  private long maxCreateRevision;
+
+  @Option(names = "--min-mod-rev", paramLabel = "<revision>", description = "Minimum mod revision.")
+  private long minModRevision;
+
+  @Option(names = "--max-mod-rev", paramLabel = "<revision>", description = "Maximum mod revision.")
+  private long maxModRevision;
+
+  GetCommand(CommandContext context) {
+    this.context = context;
   }
 
-  static boolean isSerializable(Given given) {
-    String consistency = given.text("consistency");
-    return switch (consistency) {
-      case "s" -> true;
-      case "l" -> false;
-      default ->
-          throw new Failure(
-              Failure.UNSUPPORTED, "unknown consistency flag " + Quoted.quote(consistency));
-    };
+  @Override
+  public void run() {
+    Get get = request();
+    if (countOnly && context.format() != OutputFormat.FIELDS) {
+      throw CommandException.badArguments("--count-only requires --write-out=fields");
+    }
+    if (valuesOnly && context.format() != OutputFormat.SIMPLE) {
+      throw CommandException.badArguments("--print-value-only requires --write-out=simple");
+    }
+    Kv kv = context.client().kv();
+    RangeResponse response = await(stream ? kv.getInPieces(get) : kv.get(get));
+    if (valuesOnly) {
+      context.printer().printValues(response);
+    } else {
+      context.printer().print(response);
+    }
   }
 
-  private static SortOrder order(String name) {
-    return switch (name.toUpperCase(Locale.ROOT)) {
-      case "" -> SortOrder.NONE;
-      case "ASCEND" -> SortOrder.ASCEND;
-      case "DESCEND" -> SortOrder.DESCEND;
-      default -> throw new Failure(Failure.UNSUPPORTED, "bad sort order " + name);
-    };
+  Get request() {
+    if (keysOnly && countOnly) {
+      throw CommandException.badArguments("--keys-only and --count-only are mutually exclusive");
+    }
+    requireOrdered("create-rev", minCreateRevision, maxCreateRevision);
+    requireOrdered("mod-rev", minModRevision, maxModRevision);
+    KeyRange keys = range.toRange(key, end);
+    return new Get(
+        RangeRequest.newBuilder()
+            .setKey(keys.key())
+            .setRangeEnd(keys.end())
+            .setLimit(limit)
+            .setRevision(Math.max(0, revision))
+            .setSerializable(consistency.isSerializable())
+            .setSortTarget(sortBy.target)
+            .setSortOrder(order == null ? SortOrder.NONE : SortOrder.valueOf(order.name()))
+            .setKeysOnly(keysOnly)
+            .setCountOnly(countOnly)
+            .setMinCreateRevision(Math.max(0, minCreateRevision))
+            .setMaxCreateRevision(Math.max(0, maxCreateRevision))
+            .setMinModRevision(Math.max(0, minModRevision))
+            .setMaxModRevision(Math.max(0, maxModRevision))
+            .build());
   }
 
-  private static SortTarget target(String name) {
-    return switch (name.toUpperCase(Locale.ROOT)) {
-      case "", "KEY" -> SortTarget.KEY;
-      case "CREATE" -> SortTarget.CREATE;
-      case "MODIFY" -> SortTarget.MOD;
-      case "VALUE" -> SortTarget.VALUE;
-      case "VERSION" -> SortTarget.VERSION;
-      default -> throw new Failure(Failure.UNSUPPORTED, "bad sort target " + name);
-    };
-  }
-
-  private static Get between(Get all, Given given) {
-    long createdSince = given.number("min-create-rev");
-    long createdUntil = given.number("max-create-rev");
-    long changedSince = given.number("min-mod-rev");
-    long changedUntil = given.number("max-mod-rev");
-    refuseEmpty("getMinCreateRev", createdSince, "getMaxCreateRev", createdUntil);
-    refuseEmpty("getMinModRev", changedSince, "getMaxModRev", changedUntil);
-    return all.createdSince(Math.max(0, createdSince))
-        .createdUntil(Math.max(0, createdUntil))
-        .changedSince(Math.max(0, changedSince))
-        .changedUntil(Math.max(0, changedUntil));
-  }
-
-  private static void refuseEmpty(String sinceName, long since, String untilName, long until) {
-    if (until > 0 && since > until) {
-      throw new Failure(
-          Failure.UNSUPPORTED, sinceName + "(=" + since + ") > " + untilName + "(=" + until + ")");
+  private static void requireOrdered(String option, long min, long max) {
+    if (max > 0 && min > max) {
+      throw new CommandException(
+          ExitCode.UNSUPPORTED, "--min-" + option + " is greater than --max-" + option);
     }
   }
 }

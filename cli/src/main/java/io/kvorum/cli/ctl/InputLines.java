@@ -1,75 +1,62 @@
 package io.kvorum.cli.ctl;
 
-import io.kvorum.cli.ctl.golang.Quoted;
-import java.io.ByteArrayOutputStream;
+import com.google.protobuf.ByteString;
+import com.google.protobuf.TextFormat;
+import com.google.protobuf.TextFormat.InvalidEscapeSequenceException;
+import io.kvorum.cli.command.CommandException;
+import io.kvorum.cli.command.SurrogateEscape;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
+import java.util.regex.MatchResult;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
-/// Reads lines from the standard input, and splits a line into words as a shell does.
+/// The syntax of the lines that `txn` and `watch --interactive` read from stdin.
 final class InputLines {
-  private final InputStream input;
+  /// Matches a double-quoted string, which may contain escape sequences.
+  static final String QUOTED = "\"(?:[^\"\\\\]++|\\\\.)*+\"";
 
-  InputLines(InputStream input) {
-    this.input = input;
-  }
+  private static final Pattern WORD = Pattern.compile(QUOTED + "|'[^']*'|[^\\s\"']\\S*");
+  private static final Pattern ESCAPE =
+      Pattern.compile("\\\\(x\\p{XDigit}{2}|u\\p{XDigit}{4}|U\\p{XDigit}{8}|[0-7]{3}|.)");
 
-  /// The next line without its line break. Returns nothing at the end of the input; a last line
-  /// without a line break is ignored.
-  Optional<String> next() throws IOException {
-    ByteArrayOutputStream line = new ByteArrayOutputStream();
-    int next = input.read();
-    while (next >= 0 && next != '\n') {
-      line.write(next);
-      next = input.read();
-    }
-    return next < 0 ? Optional.empty() : Optional.of(line.toString(StandardCharsets.ISO_8859_1));
-  }
+  private InputLines() {}
 
-  /// Splits a line at spaces outside of quotes. Within double quotes, Go's escape sequences are
-  /// decoded.
-  static List<String> words(String line) {
-    List<String> words = new ArrayList<>();
-    int at = 0;
-    while (at < line.length()) {
-      char first = line.charAt(at);
-      int end = endOfWord(line, at);
-      if (end < 0) {
-        at++; // a space, or a quote that is never closed
-        continue;
+  /// Reads a line and strips its surrounding whitespace.
+  ///
+  /// @throws CommandException at the end of the input, so that truncated input is never executed
+  static String read(InputStream in) throws IOException {
+    ByteString.Output line = ByteString.newOutput();
+    for (int next = in.read(); next != '\n'; next = in.read()) {
+      if (next < 0) {
+        throw CommandException.invalidInput("unexpected end of input");
       }
-      String word = line.substring(at, end);
-      words.add(
-          switch (first) {
-            case '"' -> Quoted.unquote(word);
-            case '\'' -> word.substring(1, word.length() - 1);
-            default -> word;
-          });
-      at = end;
+      line.write(next);
     }
-    return words;
+    return SurrogateEscape.decode(line.toByteString()).strip();
   }
 
-  private static int endOfWord(String line, int at) {
-    char first = line.charAt(at);
-    if (first == '"') {
-      return Quoted.end(line, at);
-    }
-    if (first == '\'') {
-      int closing = line.indexOf('\'', at + 1);
-      return closing < 0 ? -1 : closing + 1;
-    }
-    int end = at;
-    while (end < line.length() && !isSpace(line.charAt(end))) {
-      end++;
-    }
-    return end == at ? -1 : end;
+  /// Splits a line at whitespace outside of single or double quotes.
+  static List<String> split(String line) {
+    return WORD.matcher(line).results().map(word -> unquote(word.group())).toList();
   }
 
-  static boolean isSpace(char character) {
-    return character == ' ' || (character >= '\t' && character <= '\r');
+  static String unquote(String word) {
+    return switch (word.charAt(0)) {
+      case '"' ->
+          ESCAPE.matcher(word.substring(1, word.length() - 1)).replaceAll(InputLines::unescape);
+      case '\'' -> word.substring(1, word.length() - 1);
+      default -> word;
+    };
+  }
+
+  private static String unescape(MatchResult escape) {
+    try {
+      return Matcher.quoteReplacement(
+          SurrogateEscape.decode(TextFormat.unescapeBytes(escape.group())));
+    } catch (InvalidEscapeSequenceException _) {
+      throw CommandException.invalidInput("invalid escape sequence " + escape.group());
+    }
   }
 }

@@ -1,97 +1,81 @@
 package io.kvorum.cli.ctl;
 
+import static io.kvorum.cli.command.Rpcs.await;
+
+import io.kvorum.cli.command.CommandContext;
+import io.kvorum.cli.command.CommandException;
 import io.kvorum.client.Client;
 import io.kvorum.client.ClientException;
 import io.kvorum.proto.etcd.Member;
 import io.kvorum.proto.etcd.StatusResponse;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
 
-/// `leave`: removes the member at the endpoint from its cluster, and waits until its process has
-/// ended. etcdctl has no such command.
-final class LeaveCommand {
-  private static final int POLL_MILLIS = 100;
-  private static final int SETTLING_SECONDS = 10;
+@Command(
+    name = "leave",
+    description = "Remove the member at the endpoint from its cluster and wait for it to exit.")
+record LeaveCommand(CommandContext context) implements Callable<Integer> {
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
+  private static final Duration UNHEALTHY_TIMEOUT = Duration.ofSeconds(10);
 
-  private LeaveCommand() {}
-
-  static Command command() {
-    return new Command(
-        "leave",
-        "",
-        "Removes the member at the endpoint from its cluster and ends its process.",
-        List.of(),
-        LeaveCommand::run);
-  }
-
-  private static void run(Invocation call) throws InterruptedException {
-    if (!call.given().words().isEmpty()) {
-      throw Failure.badArguments("leave command needs no argument");
-    }
-    List<String> endpoints = call.endpoints();
+  @Override
+  public Integer call() throws InterruptedException {
+    List<String> endpoints = context.endpoints();
     if (endpoints.size() != 1) {
-      throw Failure.badArguments("--endpoints must name the one member that leaves");
+      throw CommandException.badArguments("--endpoints must name exactly the member to remove");
     }
-    Client client = call.client(endpoints.get(0));
-    StatusResponse status = Invocation.await(client.maintenance().status());
-    long self = status.getHeader().getMemberId();
-    if (status.getLeader() == self) {
-      handOver(client, self);
+    Client client = context.client(endpoints.getFirst());
+    StatusResponse status = await(client.maintenance().status());
+    long id = status.getHeader().getMemberId();
+    if (status.getLeader() == id) {
+      transferLeadership(client, id);
     }
-    remove(client, self);
-    awaitEnd(client);
-    call.streams()
-        .output()
-        .append("Member " + Long.toHexString(self) + " has left cluster ")
-        .append(Long.toHexString(status.getHeader().getClusterId()) + "\n");
+    remove(client, id);
+    awaitExit(client);
+    context.println(
+        "Member %x has left cluster %x".formatted(id, status.getHeader().getClusterId()));
+    return 0;
   }
 
-  /// Makes another member the leader before this one leaves. Otherwise clients would have to wait
-  /// for an election.
-  private static void handOver(Client client, long self) {
-    Optional<Member> next =
-        Invocation.await(client.members().list()).getMembersList().stream()
-            .filter(member -> member.getID() != self)
+  /// Spares clients the election timeout that would follow the leader's removal.
+  private static void transferLeadership(Client client, long id) {
+    Optional<Member> successor =
+        await(client.members().list()).getMembersList().stream()
+            .filter(member -> member.getID() != id)
             .filter(member -> !member.getIsLearner() && !member.getName().isEmpty())
             .findFirst();
-    if (next.isPresent()) {
-      try {
-        var _ = Invocation.await(client.maintenance().moveLeader(next.get().getID()));
-      } catch (ClientException e) {
-        // That member may be down. The others will then elect a leader.
-      }
+    try {
+      successor.ifPresent(member -> await(client.maintenance().moveLeader(member.getID())));
+    } catch (ClientException _) {
+      // The successor may be down, in which case the remaining members hold an election.
     }
   }
 
-  /// Removes the member. Repeats a request that was refused because of an unhealthy cluster: after
-  /// a change, members count as healthy only when they have been connected for five seconds.
-  private static void remove(Client client, long self) throws InterruptedException {
-    long deadlineNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(SETTLING_SECONDS);
+  /// Retries while the cluster is reported as unhealthy: after a membership change, a peer counts
+  /// as healthy only once it has been connected for five seconds.
+  private static void remove(Client client, long id) throws InterruptedException {
+    long startNanos = System.nanoTime();
     while (true) {
       try {
-        var _ = Invocation.await(client.members().remove(self));
+        await(client.members().remove(id));
         return;
       } catch (ClientException e) {
-        boolean mayPass = "etcdserver: unhealthy cluster".equals(e.getMessage());
-        if (!mayPass || System.nanoTime() > deadlineNanos) {
+        if (!"etcdserver: unhealthy cluster".equals(e.getMessage())
+            || System.nanoTime() - startNanos > UNHEALTHY_TIMEOUT.toNanos()) {
           throw e;
         }
-        TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
+        Thread.sleep(POLL_INTERVAL);
       }
     }
   }
 
-  /// Waits until the member no longer answers. It runs on until the others know that it was
-  /// removed.
-  private static void awaitEnd(Client client) throws InterruptedException {
-    try {
-      while (true) {
-        var _ = Invocation.await(client.maintenance().status());
-        TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
-      }
-    } catch (ClientException e) {
-      // The member has ended.
+  /// A removed member keeps running until its peers have learned of the removal.
+  private static void awaitExit(Client client) throws InterruptedException {
+    while (client.maintenance().status().handle((_, error) -> error == null).join()) {
+      Thread.sleep(POLL_INTERVAL);
     }
   }
 }

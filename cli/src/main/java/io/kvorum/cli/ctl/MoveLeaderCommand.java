@@ -1,45 +1,40 @@
 package io.kvorum.cli.ctl;
 
-import io.kvorum.cli.ctl.golang.BadText;
-import io.kvorum.cli.ctl.golang.Numbers;
+import static io.kvorum.cli.command.Rpcs.await;
+
+import io.kvorum.cli.command.CommandContext;
+import io.kvorum.cli.command.CommandException;
+import io.kvorum.cli.ctl.HexIds.MemberIdConverter;
 import io.kvorum.client.Maintenance;
 import io.kvorum.proto.etcd.StatusResponse;
-import java.util.List;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Parameters;
 
-/// `move-leader`: finds the leader among the endpoints and asks it to hand the leadership over.
-final class MoveLeaderCommand {
-  private MoveLeaderCommand() {}
+@Command(
+    name = "move-leader",
+    description = "Transfer leadership. --endpoints must include the current leader.")
+final class MoveLeaderCommand implements Runnable {
+  private final CommandContext context;
 
-  static Command command() {
-    return new Command(
-        "move-leader",
-        "<id>",
-        "Makes another member the leader.",
-        List.of(),
-        MoveLeaderCommand::run);
+  @Parameters(paramLabel = "<id>", converter = MemberIdConverter.class)
+  private long target;
+
+  MoveLeaderCommand(CommandContext context) {
+    this.context = context;
   }
 
-  private static void run(Invocation call) {
-    List<String> words = call.given().words();
-    if (words.size() != 1) {
-      throw Failure.badArguments("move-leader command needs 1 argument");
-    }
-    long target;
-    try {
-      target = Numbers.unsigned(words.get(0), 16);
-    } catch (BadText e) {
-      throw Failure.badArguments(String.valueOf(e.getMessage()));
-    }
-    List<String> endpoints = call.endpoints();
-    for (String endpoint : endpoints) {
-      Maintenance maintenance = call.client(endpoint).maintenance();
-      StatusResponse status = Invocation.await(maintenance.status());
-      long leader = status.getLeader();
-      if (status.getHeader().getMemberId() == leader) {
-        call.form().leaderMoved(leader, target, Invocation.await(maintenance.moveLeader(target)));
+  @Override
+  public void run() {
+    for (String endpoint : context.endpoints()) {
+      Maintenance maintenance = context.client(endpoint).maintenance();
+      StatusResponse status = await(maintenance.status());
+      if (status.getHeader().getMemberId() == status.getLeader()) {
+        context.print(
+            maintenance.moveLeader(target),
+            "Leadership transferred from %x to %x".formatted(status.getLeader(), target));
         return;
       }
     }
-    throw Failure.badArguments("no leader endpoint given at [" + String.join(" ", endpoints) + "]");
+    throw CommandException.badArguments("none of the endpoints is the leader");
   }
 }

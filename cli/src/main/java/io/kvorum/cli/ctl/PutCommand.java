@@ -1,82 +1,78 @@
 package io.kvorum.cli.ctl;
 
 import com.google.protobuf.ByteString;
-import io.kvorum.cli.ctl.flag.Flag;
-import io.kvorum.cli.ctl.flag.Given;
-import io.kvorum.cli.ctl.golang.BadText;
-import io.kvorum.cli.ctl.golang.Numbers;
+import io.kvorum.cli.command.CommandContext;
+import io.kvorum.cli.command.CommandException;
+import io.kvorum.cli.ctl.HexIds.LeaseIdConverter;
 import io.kvorum.client.Put;
 import io.kvorum.proto.etcd.PutRequest;
 import java.io.IOException;
-import java.io.InputStream;
-import java.util.List;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
 
-/// `put`: sets a key. The value is an argument, or else is read from the standard input.
-final class PutCommand {
-  static final List<Flag> FLAGS =
-      List.of(
-          Flag.text("lease", "0", "attach the key to this lease (hexadecimal id)"),
-          Flag.toggle("prev-kv", "show the previous pair"),
-          Flag.toggle("ignore-value", "keep the value of the key"),
-          Flag.toggle("ignore-lease", "keep the lease of the key"));
+@Command(name = "put", description = "Set a key's value.")
+final class PutCommand implements Callable<Integer> {
+  private final CommandContext context;
 
-  private static final String USAGE =
-      "put command needs 1 argument and input from stdin or 2 arguments";
+  @Parameters(index = "0")
+  private ByteString key = ByteString.EMPTY;
 
-  private PutCommand() {}
+  @Parameters(index = "1", arity = "0..1", description = "Read from stdin if omitted.")
+  private @Nullable ByteString value;
 
-  static Command command() {
-    return new Command(
-        "put",
-        "<key> [value]",
-        "Sets a key. Without [value], reads the value from the input.",
-        FLAGS,
-        PutCommand::run);
+  @Option(
+      names = "--lease",
+      paramLabel = "<id>",
+      converter = LeaseIdConverter.class,
+      description = "Attach the key to this lease.")
+  private long lease;
+
+  @Option(names = "--prev-kv", description = "Print the previous key-value.")
+  private boolean prevKv;
+
+  @Option(names = "--ignore-value", description = "Keep the current value.")
+  private boolean ignoreValue;
+
+  @Option(names = "--ignore-lease", description = "Keep the current lease.")
+  private boolean ignoreLease;
+
+  PutCommand(CommandContext context) {
+    this.context = context;
   }
 
-  private static void run(Invocation call) throws IOException {
-    Put put = request(call.given(), call.streams().input());
-    var response = Invocation.await(call.client().kv().put(put));
-    call.form().put(response);
+  @Override
+  public Integer call() throws IOException {
+    Put put = request();
+    context.print(context.client().kv().put(put));
+    return 0;
   }
 
-  static Put request(Given given, InputStream input) throws IOException {
-    List<String> words = given.words();
-    if (words.isEmpty()) {
-      throw Failure.badArguments(USAGE);
+  Put request() throws IOException {
+    if (ignoreValue && value != null) {
+      throw CommandException.badArguments("<value> and --ignore-value are mutually exclusive");
     }
-    boolean keepsValue = given.isOn("ignore-value");
-    if (keepsValue && words.size() > 1) {
-      throw Failure.badArguments("put command needs only 1 argument when 'ignore-value' is set");
-    }
-    ByteString value = keepsValue ? ByteString.EMPTY : value(words, input);
     return new Put(
         PutRequest.newBuilder()
-            .setKey(RawWords.bytes(words.get(0)))
-            .setValue(value)
-            .setLease(lease(given.text("lease")))
-            .setPrevKv(given.isOn("prev-kv"))
-            .setIgnoreValue(keepsValue)
-            .setIgnoreLease(given.isOn("ignore-lease"))
+            .setKey(key)
+            .setValue(ignoreValue ? ByteString.EMPTY : value())
+            .setLease(lease)
+            .setPrevKv(prevKv)
+            .setIgnoreValue(ignoreValue)
+            .setIgnoreLease(ignoreLease)
             .build());
   }
 
-  private static ByteString value(List<String> words, InputStream input) throws IOException {
-    if (words.size() > 1) {
-      return RawWords.bytes(words.get(1));
+  private ByteString value() throws IOException {
+    if (value != null) {
+      return value;
     }
-    ByteString value = ByteString.readFrom(input);
-    if (value.isEmpty()) {
-      throw Failure.badArguments(USAGE);
+    ByteString input = ByteString.readFrom(context.host().in());
+    if (input.isEmpty()) {
+      throw CommandException.badArguments("pass the value as an argument or on stdin");
     }
-    return value;
-  }
-
-  private static long lease(String id) {
-    try {
-      return Numbers.signed(id, 16);
-    } catch (BadText e) {
-      throw Failure.badArguments("bad lease ID (" + e.getMessage() + "), expecting ID in Hex");
-    }
+    return input;
   }
 }

@@ -1,90 +1,135 @@
 package io.kvorum.cli.ctl;
 
-import io.kvorum.cli.ctl.flag.Flag;
-import io.kvorum.cli.ctl.flag.FlagSyntax;
-import io.kvorum.cli.ctl.golang.BadText;
-import io.kvorum.client.Client;
+import io.kvorum.cli.command.CommandContext;
+import io.kvorum.cli.command.CommandException;
+import io.kvorum.cli.command.CommandRunner;
+import io.kvorum.cli.command.SurrogateEscape;
 import io.kvorum.client.Guard;
+import io.kvorum.client.KeyRange;
+import io.kvorum.client.Kv;
 import io.kvorum.client.Op;
 import io.kvorum.client.Txn;
+import io.kvorum.proto.etcd.Compare.CompareResult;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
 
-/// `txn`: reads conditions and two lists of commands from the standard input, and runs them as one
-/// transaction. An empty line ends each of the three parts.
-final class TxnCommand {
-  private final Invocation call;
-  private final InputLines lines;
+@Command(
+    name = "txn",
+    description = {
+      "Run a transaction that is read from stdin.",
+      "The input has three sections, each terminated by a blank line: comparisons such as mod(\"key\") > \"5\", the get, put and del requests to run if all of them hold, and those to run otherwise."
+    })
+final class TxnCommand implements Callable<Integer> {
+  private static final Pattern COMPARISON =
+      Pattern.compile(
+          "(?<target>\\w+)\\(\\s*(?<key>"
+              + InputLines.QUOTED
+              + ")\\)\\s*(?<operator>=|!=|<|>)\\s*(?<value>"
+              + InputLines.QUOTED
+              + ")");
 
-  private TxnCommand(Invocation call) {
-    this.call = call;
-    this.lines = new InputLines(call.streams().input());
+  private final CommandContext context;
+
+  @Option(
+      names = {"-i", "--interactive"},
+      description = "Prompt for each section.")
+  private boolean interactive;
+
+  TxnCommand(CommandContext context) {
+    this.context = context;
   }
 
-  static Command command() {
-    return new Command(
-        "txn",
-        "",
-        "Runs a transaction that it reads from the input.",
-        List.of(Flag.toggle("interactive", "prompt for each part").withLetter('i')),
-        call -> new TxnCommand(call).run());
-  }
-
-  private void run() throws IOException, InterruptedException {
-    if (!call.given().words().isEmpty()) {
-      throw Failure.badArguments("txn command does not accept argument");
-    }
-    Client client = call.patientClient();
+  @Override
+  public Integer call() throws IOException, InterruptedException {
+    Kv kv = context.clientWithoutTimeout().kv();
     prompt("compares:");
-    List<Guard> guards = new ArrayList<>();
-    for (String line = nextLine(); !line.isEmpty(); line = nextLine()) {
-      guards.add(TxnGuards.parse(line));
-    }
-    Txn txn = Txn.when(guards.toArray(Guard[]::new));
+    Txn txn = Txn.when(readComparisons());
     prompt("success requests (get, put, del):");
-    txn = txn.then(operations());
+    txn = txn.then(readRequests());
     prompt("failure requests (get, put, del):");
-    txn = txn.otherwise(operations());
-    call.form().txn(Invocation.await(client.kv().txn(txn)));
+    txn = txn.otherwise(readRequests());
+    context.print(kv.txn(txn));
+    return 0;
   }
 
   private void prompt(String text) {
-    if (call.given().isOn("interactive")) {
-      call.streams().output().append(text).append('\n').flush();
+    if (interactive) {
+      context.println(text);
+      context.host().out().flush();
     }
   }
 
-  private Op[] operations() throws IOException, InterruptedException {
-    List<Op> operations = new ArrayList<>();
-    for (String line = nextLine(); !line.isEmpty(); line = nextLine()) {
-      operations.add(operation(line));
-    }
-    return operations.toArray(Op[]::new);
+  private String readLine() throws IOException {
+    return InputLines.read(context.host().in());
   }
 
-  private String nextLine() throws IOException {
-    return lines.next().orElseThrow(() -> new Failure(Failure.INVALID_INPUT, "EOF")).strip();
+  private Guard[] readComparisons() throws IOException {
+    List<Guard> comparisons = new ArrayList<>();
+    for (String line = readLine(); !line.isEmpty(); line = readLine()) {
+      comparisons.add(parseComparison(line));
+    }
+    return comparisons.toArray(Guard[]::new);
   }
 
-  private Op operation(String line) throws IOException, InterruptedException {
-    List<String> words = InputLines.words(line);
-    if (words.size() < 2) {
-      throw new Failure(Failure.INVALID_INPUT, "invalid txn compare request: " + line);
+  private Op[] readRequests() throws IOException, InterruptedException {
+    List<Op> requests = new ArrayList<>();
+    for (String line = readLine(); !line.isEmpty(); line = readLine()) {
+      requests.add(parseRequest(line));
     }
-    List<String> arguments = words.subList(1, words.size());
+    return requests.toArray(Op[]::new);
+  }
+
+  private static Guard parseComparison(String line) {
+    Matcher match = COMPARISON.matcher(line);
+    if (!match.matches()) {
+      throw invalid(line, "expected a comparison such as mod(\"key\") > \"5\"");
+    }
+    KeyRange key = KeyRange.key(SurrogateEscape.encode(InputLines.unquote(match.group("key"))));
+    String value = InputLines.unquote(match.group("value"));
+    CompareResult operator =
+        switch (match.group("operator")) {
+          case "<" -> CompareResult.LESS;
+          case ">" -> CompareResult.GREATER;
+          case "=" -> CompareResult.EQUAL;
+          default -> CompareResult.NOT_EQUAL;
+        };
     try {
-      return switch (words.get(0)) {
-        case "get" -> GetCommand.request(FlagSyntax.parse(arguments, GetCommand.FLAGS));
-        case "put" ->
-            PutCommand.request(
-                FlagSyntax.parse(arguments, PutCommand.FLAGS), call.streams().input());
-        case "del" ->
-            DelCommand.request(FlagSyntax.parse(arguments, DelCommand.FLAGS), call.streams());
-        default -> throw new BadText("unknown command");
+      return switch (match.group("target")) {
+        case "ver", "version" -> Guard.version(key, operator, Long.parseLong(value));
+        case "c", "create" -> Guard.createRevision(key, operator, Long.parseLong(value));
+        case "m", "mod" -> Guard.modRevision(key, operator, Long.parseLong(value));
+        case "val", "value" -> Guard.value(key, operator, SurrogateEscape.encode(value));
+        case "lease" -> Guard.lease(key, operator, Long.parseLong(value, 16));
+        default -> throw invalid(line, "expected version, create, mod, value or lease");
       };
-    } catch (BadText e) {
-      throw new Failure(Failure.INVALID_INPUT, "invalid txn request: " + line);
+    } catch (NumberFormatException _) {
+      throw invalid(line, "expected a number");
     }
+  }
+
+  private Op parseRequest(String line) throws IOException, InterruptedException {
+    List<String> words = InputLines.split(line);
+    List<String> arguments = words.stream().skip(1).toList();
+    try {
+      return switch (words.isEmpty() ? "" : words.getFirst()) {
+        case "get" -> CommandRunner.parse(new GetCommand(context), arguments).request();
+        case "put" -> CommandRunner.parse(new PutCommand(context), arguments).request();
+        case "del" -> CommandRunner.parse(new DelCommand(context), arguments).request();
+        default -> throw invalid(line, "expected get, put or del");
+      };
+    } catch (ParameterException e) {
+      throw invalid(line, String.valueOf(e.getMessage()));
+    }
+  }
+
+  private static CommandException invalid(String line, String reason) {
+    return CommandException.invalidInput("invalid line '" + line + "': " + reason);
   }
 }

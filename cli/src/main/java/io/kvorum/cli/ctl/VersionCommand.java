@@ -1,24 +1,15 @@
 package io.kvorum.cli.ctl;
 
-import java.util.List;
-import java.util.Optional;
+import io.kvorum.cli.command.CommandContext;
+import java.util.Objects;
+import picocli.CommandLine.Command;
 
-/// `version`: prints the version of this program and of the API that it uses.
-final class VersionCommand {
-  private static final String API_VERSION = "3.7";
-
-  private VersionCommand() {}
-
-  static Command command() {
-    return new Command(
-        "version", "", "Shows the version of this program.", List.of(), VersionCommand::run);
-  }
-
-  private static void run(Invocation call) {
-    String version =
-        Optional.ofNullable(Main.class.getPackage().getImplementationVersion()).orElse("unknown");
-    call.streams()
-        .output()
-        .append("kvorum ctl version: " + version + "\nAPI version: " + API_VERSION + "\n");
+@Command(name = "version", description = "Print the client and API versions.")
+record VersionCommand(CommandContext context) implements Runnable {
+  @Override
+  public void run() {
+    String version = Ctl.class.getPackage().getImplementationVersion();
+    context.println("kvorum ctl version: " + Objects.requireNonNullElse(version, "unknown"));
+    context.println("API version: 3.7");
   }
 }

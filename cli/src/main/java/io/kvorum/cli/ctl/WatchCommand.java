@@ -1,140 +1,116 @@
 package io.kvorum.cli.ctl;
 
-import com.google.protobuf.ByteString;
-import io.kvorum.cli.ctl.flag.Flag;
-import io.kvorum.cli.ctl.flag.FlagSyntax;
-import io.kvorum.cli.ctl.flag.Given;
-import io.kvorum.cli.ctl.form.NoSuchForm;
-import io.kvorum.cli.ctl.golang.BadText;
-import io.kvorum.cli.ctl.golang.Quoted;
-import io.kvorum.client.Client;
+import static io.kvorum.cli.command.Rpcs.await;
+import static io.kvorum.cli.output.Formatting.quote;
+
+import io.kvorum.cli.command.CommandContext;
+import io.kvorum.cli.command.CommandException;
+import io.kvorum.cli.command.CommandRunner;
+import io.kvorum.cli.command.ExitCode;
+import io.kvorum.cli.command.Rpcs;
+import io.kvorum.cli.output.UnsupportedFormatException;
 import io.kvorum.client.ClientException;
 import io.kvorum.client.CompactedException;
+import io.kvorum.client.Watch;
 import io.kvorum.client.WatchListener;
 import io.kvorum.proto.etcd.ResponseHeader;
 import io.kvorum.proto.etcd.WatchResponse;
 import io.kvorum.proto.mvcc.Event;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
 
-/// `watch`: prints the changes of keys as they happen, until it is interrupted.
-///
-/// With `--interactive`, each line of the input may begin another watch. Watches print from several
-/// threads, so `this` guards the output.
-final class WatchCommand {
-  private static final List<Flag> FLAGS =
-      List.of(
-          Flag.toggle("interactive", "read commands `watch ...` and `progress` from the input")
-              .withLetter('i'),
-          Flag.toggle("prefix", "all keys that begin with <key>"),
-          Flag.number("rev", 0, "begin with the changes of this revision"),
-          Flag.toggle("prev-kv", "show the previous pair, too"),
-          Flag.toggle("progress-notify", "report progress while nothing changes"));
+/// Watches print from the client's threads, so `this` guards stdout.
+@Command(
+    name = "watch",
+    customSynopsis = "kvorum ctl watch [OPTIONS] <key> [<range_end>] [-- <command>...]",
+    description = "Print events as they happen, and optionally run a command for each.")
+final class WatchCommand implements Runnable {
+  private final CommandContext context;
 
-  private final Invocation call;
+  /// Never completes normally: a watch runs until it fails or the process is killed.
+  private final CompletableFuture<Void> failure = new CompletableFuture<>();
 
-  /// Completes with the reason when the command must end.
-  private final CompletableFuture<Failure> ended = new CompletableFuture<>();
+  @SuppressWarnings("NullAway.Init") // injected by picocli
+  @Spec
+  private CommandSpec spec;
 
-  private WatchCommand(Invocation call) {
-    this.call = call;
+  @Mixin private WatchOptions options = new WatchOptions();
+
+  @Option(
+      names = {"-i", "--interactive"},
+      description = "Read 'watch ...' and 'progress' requests from stdin.")
+  private boolean interactive;
+
+  WatchCommand(CommandContext context) {
+    this.context = context;
   }
 
-  static Command command() {
-    return new Command(
-        "watch",
-        "<key> [range_end] [-- command ...]",
-        "Prints changes of keys, and runs a command at each.",
-        FLAGS,
-        call -> new WatchCommand(call).run());
-  }
-
-  private void run() throws IOException {
-    Map<String, String> environment = System.getenv();
-    WatchArguments.refuseEndWithoutKey(environment);
-    if (call.given().isOn("interactive")) {
-      // This thread waits for input, so another one must end the process.
-      var _ = ended.thenAccept(this::exit);
-      obeyLines(environment);
+  @Override
+  public void run() {
+    Watch watches = context.clientWithoutTimeout().watch();
+    if (interactive) {
+      Thread.ofPlatform().daemon().name("stdin").start(() -> readRequests(watches));
     } else {
-      WatchArguments arguments = WatchArguments.of(call.given(), environment);
-      start(call.patientClient(), arguments, ended);
-      throw ended.join();
+      start(watches, options, spec.root().commandLine().getParseResult().originalArgs());
     }
+    await(failure);
   }
 
-  private void exit(Failure failure) {
-    if (!String.valueOf(failure.getMessage()).isEmpty()) {
-      complain("Error: " + failure.getMessage());
-    }
-    call.interruption().exit(failure.status());
+  private void start(Watch watches, WatchOptions watch, List<String> arguments) {
+    WatchOptions.Subscription subscription = watch.resolve(arguments, context.host().environment());
+    watches.watch(subscription.spec(), new EventPrinter(subscription.command()));
   }
 
-  private void start(Client client, WatchArguments arguments, CompletableFuture<Failure> canceled) {
-    var _ = client.watch().watch(arguments.spec(), new Printer(arguments.command(), canceled));
-  }
-
-  /// Reads commands from the input, and begins a watch at each `watch`. The end of the input is an
-  /// error, as in etcdctl.
-  private void obeyLines(Map<String, String> environment) throws IOException {
-    Client client = call.patientClient();
-    InputLines lines = new InputLines(call.streams().input());
-    while (true) {
-      String line =
-          lines
-              .next()
-              .orElseThrow(
-                  () ->
-                      new Failure(Failure.INVALID_INPUT, "error reading watch request line: EOF"));
-      List<String> words = InputLines.words(line);
-      switch (words.isEmpty() ? "" : words.get(0)) {
-        case "" -> complain("Invalid command: " + line + " (watch and progress supported)");
-        case "watch" -> obey(client, line, words.subList(1, words.size()), environment);
-        case "progress" -> client.watch().requestProgress();
-        default -> complain("Invalid command " + line + " (only support watch)");
+  private void readRequests(Watch watches) {
+    try {
+      while (!failure.isDone()) {
+        handleRequest(watches, InputLines.read(context.host().in()));
       }
+    } catch (ParameterException e) {
+      failure.completeExceptionally(CommandException.badArguments(String.valueOf(e.getMessage())));
+    } catch (IOException | RuntimeException e) {
+      failure.completeExceptionally(e);
     }
   }
 
-  private void obey(
-      Client client, String line, List<String> words, Map<String, String> environment) {
-    if (words.isEmpty() && environment.getOrDefault("ETCDCTL_WATCH_KEY", "").isEmpty()) {
-      complain("Invalid command " + line + " (command type or key is not provided)");
-      return;
+  private void handleRequest(Watch watches, String line) {
+    List<String> words = InputLines.split(line);
+    String request = words.isEmpty() ? "" : words.getFirst();
+    boolean hasKey =
+        words.size() > 1 || context.host().environment().containsKey(WatchOptions.KEY_VARIABLE);
+    if (request.equals("watch") && hasKey) {
+      List<String> arguments = words.subList(1, words.size());
+      start(watches, CommandRunner.parse(new WatchOptions(), arguments), arguments);
+    } else if (request.equals("progress")) {
+      watches.requestProgress();
+    } else {
+      context.warn("Invalid request '" + line + "': expected 'watch <key>' or 'progress'");
     }
-    Given given;
+  }
+
+  private synchronized void print(WatchResponse.Builder response) {
     try {
-      given = FlagSyntax.parse(words, FLAGS);
-    } catch (BadText e) {
-      throw Failure.badArguments(String.valueOf(e.getMessage()));
+      context.printer().print(response.build());
+      context.host().out().flush();
+    } catch (UnsupportedFormatException e) {
+      failure.completeExceptionally(e);
     }
-    start(client, WatchArguments.of(given, environment), new CompletableFuture<>());
   }
 
-  private synchronized void complain(String message) {
-    call.streams().errors().append(message).append('\n').flush();
-  }
-
-  private synchronized void print(WatchResponse response) {
-    try {
-      call.form().watch(response);
-    } catch (NoSuchForm e) {
-      ended.complete(new Failure(Failure.UNSUPPORTED, String.valueOf(e.getMessage())));
-    }
-    call.streams().flush();
-  }
-
-  /// Prints the events of one watch, and runs its command at each.
-  private final class Printer implements WatchListener {
+  /// Prints the events of one watch and runs its command for each.
+  private final class EventPrinter implements WatchListener {
     private final List<String> command;
-    private final CompletableFuture<Failure> canceled;
 
-    Printer(List<String> command, CompletableFuture<Failure> canceled) {
+    EventPrinter(List<String> command) {
       this.command = command;
-      this.canceled = canceled;
     }
 
     @Override
@@ -144,13 +120,15 @@ final class WatchCommand {
 
     @Override
     public void onEvents(ResponseHeader header, List<Event> events) {
-      if (ended.isDone()) {
+      if (failure.isDone()) {
         return;
       }
-      print(WatchResponse.newBuilder().setHeader(header).addAllEvents(events).build());
-      for (Event event : events) {
-        if (!command.isEmpty() && !ended.isDone()) {
-          runCommand(header, event);
+      print(WatchResponse.newBuilder().setHeader(header).addAllEvents(events));
+      if (!command.isEmpty() && !failure.isDone()) {
+        try {
+          events.forEach(event -> runCommand(header, event));
+        } catch (CommandException e) {
+          failure.completeExceptionally(e);
         }
       }
     }
@@ -158,39 +136,37 @@ final class WatchCommand {
     @Override
     public void onProgress(ResponseHeader header) {
       synchronized (WatchCommand.this) {
-        call.streams().output().append("progress notify: " + header.getRevision() + "\n");
-        print(WatchResponse.newBuilder().setHeader(header).build());
+        context.println("progress notify: " + header.getRevision());
+        print(WatchResponse.newBuilder().setHeader(header));
       }
     }
 
     @Override
     public void onError(ClientException reason) {
-      complain("watch was canceled (" + Problems.text(reason) + ")");
-      WatchResponse.Builder last = WatchResponse.newBuilder().setCanceled(true);
+      WatchResponse.Builder canceled = WatchResponse.newBuilder().setCanceled(true);
       if (reason instanceof CompactedException compacted) {
-        last.setHeader(compacted.header()).setCompactRevision(compacted.compactedRevision());
+        canceled.setHeader(compacted.header()).setCompactRevision(compacted.compactedRevision());
       }
-      print(last.build());
-      canceled.complete(new Failure(Failure.INTERRUPTED, "watch is canceled by the server"));
+      context.warn("watch was canceled: " + Rpcs.describe(reason));
+      print(canceled);
+      if (!interactive) { // otherwise the remaining watches continue
+        failure.completeExceptionally(
+            new CommandException(ExitCode.INTERRUPTED, "watch was canceled by the server"));
+      }
     }
 
     private void runCommand(ResponseHeader header, Event event) {
-      Map<String, String> variables =
-          Map.of(
-              "ETCD_WATCH_REVISION", Long.toString(header.getRevision()),
-              "ETCD_WATCH_EVENT_TYPE", Quoted.quote(event.getType().name()),
-              "ETCD_WATCH_KEY", quote(event.getKv().getKey()),
-              "ETCD_WATCH_VALUE", quote(event.getKv().getValue()));
-      String problem = ChildProcess.run(command, variables).problem();
-      if (!problem.isEmpty()) {
-        String quoted = String.join(" ", command.stream().map(Quoted::quote).toList());
-        complain("command [" + quoted + "] error (" + problem + ")");
-        ended.complete(Failure.silent(Failure.FAILED));
+      int exitCode =
+          ChildProcess.run(
+              command,
+              Map.of(
+                  "ETCD_WATCH_REVISION", Long.toString(header.getRevision()),
+                  "ETCD_WATCH_EVENT_TYPE", quote(event.getType().name()),
+                  "ETCD_WATCH_KEY", quote(event.getKv().getKey()),
+                  "ETCD_WATCH_VALUE", quote(event.getKv().getValue())));
+      if (exitCode != 0) {
+        throw new CommandException(command.getFirst() + " exited with code " + exitCode);
       }
-    }
-
-    private static String quote(ByteString value) {
-      return Quoted.quote(value.toString(StandardCharsets.ISO_8859_1));
     }
   }
 }

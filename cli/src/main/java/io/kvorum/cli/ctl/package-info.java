@@ -1,16 +1,9 @@
-/// `kvorum ctl`, the command line client. It has etcdctl's commands for everything that Kvorum
-/// serves.
+/// `kvorum ctl`, the command-line client. It implements etcdctl's everyday commands with the same
+/// flags, output and exit codes.
 ///
-/// [Main] finds the command in [Commands] and runs it with an [Invocation], which holds the parsed
-/// arguments, the standard streams and the connections to the cluster. Each command, or small
-/// family of commands, has a file of its own.
-///
-/// A `String` holds bytes in this program, one per `char` (see `io.kvorum.cli.ctl.golang`).
-/// Commands run on the main thread and wait for their answers. Watches print on the client's
-/// threads.
-///
-/// Loading classes takes most of the time of a command. So a command must load only the classes
-/// that it needs.
+/// [Ctl] is the entry point and lists the commands. Each command, or group of subcommands, is a
+/// picocli class in a file of its own. Commands run on the main thread and block on their calls;
+/// only watches print from the client's threads.
 @NullMarked
 package io.kvorum.cli.ctl;
 

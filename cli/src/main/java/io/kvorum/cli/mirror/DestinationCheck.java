@@ -1,101 +1,85 @@
 package io.kvorum.cli.mirror;
 
+import static io.kvorum.cli.output.Formatting.quote;
+
 import com.google.protobuf.ByteString;
 import io.grpc.Status;
-import io.kvorum.client.Client;
+import io.kvorum.cli.command.CommandException;
 import io.kvorum.client.ClientException;
 import io.kvorum.client.Get;
 import io.kvorum.client.KeyRange;
 import io.kvorum.proto.mvcc.KeyValue;
-import java.nio.charset.StandardCharsets;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 
-/// Keeps a mirror from replacing keys that somebody else has written here.
+/// Keeps the mirror from overwriting data that it did not write.
 ///
-/// @param range the keys that are copied
-/// @param progress the key with the progress
+/// @param range the keys to replicate
 record DestinationCheck(
-    RetryingClient source, RetryingClient destination, KeyRange range, KeyRange progress) {
-  /// Enough to find a key that is copied among those with the progress of other mirrors.
-  private static final int SOME_KEYS = 100;
+    RetryingClient source, RetryingClient destination, KeyRange range, KeyRange markerKey) {
+  /// Enough to see past the markers of other mirrors.
+  private static final int SAMPLE_KEYS = 100;
 
-  /// Requires that all keys here were written by mirrors of this source, except for those that have
-  /// been deleted.
-  void requireOnlyCopies(ProgressMarker known, long cluster) {
-    if (known.exists() && known.cluster() != cluster) {
-      throw new MirrorFailure(
-          "the keys here are a copy of cluster %x, and the source is cluster %x; --overwrite replaces them"
-              .formatted(known.cluster(), cluster));
+  /// Requires that every key on the destination was written by a mirror of this source. It does not
+  /// detect keys that someone else deleted.
+  void requireOnlyMirroredKeys(ProgressMarker marker, long clusterId) {
+    if (marker.exists() && marker.clusterId() != clusterId) {
+      throw new CommandException(
+          "the destination mirrors cluster %x, but the source is cluster %x; use --overwrite to replace its keys"
+              .formatted(marker.clusterId(), clusterId));
     }
-    Get changed = Get.of(range).changedSince(known.writtenAt() + 1).keysOnly().limit(SOME_KEYS);
+    Get modified =
+        Get.of(range).changedSince(marker.modRevision() + 1).keysOnly().limit(SAMPLE_KEYS);
     Optional<ByteString> foreign =
-        destination.ask(client -> client.kv().get(changed)).getKvsList().stream()
+        destination.get(modified).getKvsList().stream()
             .map(KeyValue::getKey)
-            .filter(key -> !ProgressMarker.isKeptIn(key))
+            .filter(key -> !ProgressMarker.isMarkerKey(key))
             .findFirst();
     if (foreign.isEmpty()) {
       return;
     }
-    if (!ProgressMarker.read(destination, progress).value().equals(known.value())) {
+    if (!ProgressMarker.read(destination, markerKey).value().equals(marker.value())) {
       throw new ResyncException("an earlier mirror was still writing");
     }
-    throw new MirrorFailure(
-        text(foreign.get())
-            + (known.exists()
-                ? " was written here after the mirror had ended; --overwrite replaces such keys"
-                : " is here already; --overwrite replaces all keys, --from-revision goes on after a restore"));
+    String problem =
+        marker.exists()
+            ? "was modified on the destination after the mirror stopped; use --overwrite to replace it"
+            : "already exists on the destination; use --overwrite to replace all keys, or --from-revision after a restore";
+    throw new CommandException("key " + quote(foreign.get()) + " " + problem);
   }
 
-  /// Requires that the keys here are those that the source had at `revision`. Only keys with leases
-  /// may be missing, because these may have ended since the restore.
-  void requireRestored(long revision) {
+  /// Requires that the destination matches the source at `revision`. Keys with a lease may be
+  /// missing, because the lease may have expired since the restore.
+  void requireRestoredFrom(long revision) {
     new KeyDiff(
             new RangeScanner(source, range, revision, _ -> {}),
-            new RangeScanner(destination, range, 0, _ -> {}))
-        .forEachDifference(
-            pair -> {
-              boolean mayHaveEnded =
-                  pair.here().isEmpty() && pair.there().orElseThrow().getLease() != 0;
-              if (!mayHaveEnded) {
-                ByteString key = pair.there().or(pair::here).orElseThrow().getKey();
-                throw new MirrorFailure(
-                    "%s is not here as it was at the source at revision %d; --overwrite replaces all keys"
-                        .formatted(text(key), revision));
+            RangeScanner.latest(destination, range))
+        .forEach(
+            mismatch -> {
+              boolean mayHaveExpired =
+                  mismatch.destination().isEmpty()
+                      && mismatch.source().orElseThrow().getLease() != 0;
+              if (!mayHaveExpired) {
+                throw new CommandException(
+                    "key %s differs from the source at revision %d; use --overwrite to replace all keys"
+                        .formatted(quote(mismatch.key()), revision));
               }
             });
   }
 
-  /// Requires that the source is another cluster than this one. Otherwise the mirror would copy its
-  /// own changes again and again. The ids of clusters do not help: they are equal if both were
-  /// started with the default settings.
-  void requireOtherCluster() {
-    ByteString here = ProgressMarker.read(destination, progress).value();
-    if (here.equals(source.ask(this::progressOrNone))) {
-      throw new MirrorFailure("--from names this cluster; it must name another one");
+  /// Requires that the marker just written is not visible on the source, or the mirror would replay
+  /// its own writes forever. Cluster IDs cannot tell: clusters with default settings share one.
+  void requireDistinctClusters() {
+    ByteString written = ProgressMarker.read(destination, markerKey).value();
+    try {
+      if (source.get(Get.of(markerKey)).getKvsList().stream()
+          .anyMatch(marker -> marker.getValue().equals(written))) {
+        throw new CommandException("the source and the destination are the same cluster");
+      }
+    } catch (ClientException e) {
+      // The source user may be restricted to the prefix.
+      if (e.code() != Status.Code.PERMISSION_DENIED) {
+        throw e;
+      }
     }
-  }
-
-  /// Reads the same key at the source. The user there may not be allowed to.
-  private CompletableFuture<ByteString> progressOrNone(Client client) {
-    return client
-        .kv()
-        .get(Get.of(progress))
-        .thenApply(
-            found -> found.getKvsCount() == 0 ? ByteString.EMPTY : found.getKvs(0).getValue())
-        .exceptionallyCompose(
-            failure ->
-                isDenied(failure)
-                    ? CompletableFuture.completedFuture(ByteString.EMPTY)
-                    : CompletableFuture.failedFuture(failure));
-  }
-
-  private static boolean isDenied(Throwable failure) {
-    return failure.getCause() instanceof ClientException refusal
-        && refusal.code() == Status.Code.PERMISSION_DENIED;
-  }
-
-  private static String text(ByteString key) {
-    return "the key " + key.toString(StandardCharsets.ISO_8859_1);
   }
 }

@@ -6,49 +6,41 @@ import java.util.Comparator;
 import java.util.Optional;
 import java.util.function.Consumer;
 
-/// Finds the keys that are not the same in two clusters. Both are read in the order of their keys,
-/// so only one page of each is in memory.
-record KeyDiff(RangeScanner there, RangeScanner here) {
-  private static final Comparator<ByteString> ORDER =
+/// Finds the keys whose value or lease differs between two clusters. It merges two sorted scans, so
+/// it holds only one page of each in memory.
+record KeyDiff(RangeScanner source, RangeScanner destination) {
+  private static final Comparator<ByteString> KEY_ORDER =
       ByteString.unsignedLexicographicalComparator();
 
-  /// A key with its pairs in both clusters. At least one has it.
-  record Pair(Optional<KeyValue> there, Optional<KeyValue> here) {
-    private boolean isSame() {
-      return there.isPresent()
-          && here.isPresent()
-          && there.get().getValue().equals(here.get().getValue())
-          && there.get().getLease() == here.get().getLease();
+  /// One key as each cluster has it. At least one side is present.
+  record KeyMismatch(Optional<KeyValue> source, Optional<KeyValue> destination) {
+    ByteString key() {
+      return source.or(() -> destination).orElseThrow().getKey();
     }
   }
 
-  void forEachDifference(Consumer<Pair> action) {
-    while (there.first().isPresent() || here.first().isPresent()) {
-      Pair next = next();
-      if (!next.isSame()) {
-        action.accept(next);
+  void forEach(Consumer<KeyMismatch> action) {
+    while (source.peek().isPresent() || destination.peek().isPresent()) {
+      int order = compareHeads();
+      Optional<KeyValue> original = order <= 0 ? Optional.of(source.next()) : Optional.empty();
+      Optional<KeyValue> copy = order >= 0 ? Optional.of(destination.next()) : Optional.empty();
+      if (order != 0 || !matches(original.orElseThrow(), copy.orElseThrow())) {
+        action.accept(new KeyMismatch(original, copy));
       }
     }
   }
 
-  /// Takes the smallest key that is left.
-  private Pair next() {
-    Optional<KeyValue> original = there.first();
-    Optional<KeyValue> copy = here.first();
-    int order = order(original, copy);
-    if (order <= 0) {
-      there.take();
-    }
-    if (order >= 0) {
-      here.take();
-    }
-    return new Pair(order <= 0 ? original : Optional.empty(), order >= 0 ? copy : Optional.empty());
-  }
-
-  private static int order(Optional<KeyValue> original, Optional<KeyValue> copy) {
+  /// Compares the next key of each scan. An exhausted scan sorts last.
+  private int compareHeads() {
+    Optional<KeyValue> original = source.peek();
+    Optional<KeyValue> copy = destination.peek();
     if (original.isEmpty()) {
       return 1;
     }
-    return copy.isEmpty() ? -1 : ORDER.compare(original.get().getKey(), copy.get().getKey());
+    return copy.isEmpty() ? -1 : KEY_ORDER.compare(original.get().getKey(), copy.get().getKey());
+  }
+
+  private static boolean matches(KeyValue original, KeyValue copy) {
+    return original.getValue().equals(copy.getValue()) && original.getLease() == copy.getLease();
   }
 }

@@ -1,7 +1,11 @@
 package io.kvorum.cli.mirror;
 
+import static io.kvorum.cli.output.Formatting.quote;
+
 import com.google.protobuf.ByteString;
 import io.grpc.Status;
+import io.kvorum.cli.command.CommandException;
+import io.kvorum.cli.mirror.KeyDiff.KeyMismatch;
 import io.kvorum.client.Client;
 import io.kvorum.client.ClientException;
 import io.kvorum.client.Delete;
@@ -14,7 +18,6 @@ import io.kvorum.client.Watcher;
 import io.kvorum.proto.etcd.ResponseHeader;
 import io.kvorum.proto.mvcc.Event;
 import io.kvorum.proto.mvcc.KeyValue;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -24,123 +27,127 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
-/// Copies the keys with a prefix from a running cluster to this one, and follows their changes.
+/// Replicates the keys under a prefix from a live source cluster to a destination cluster.
 ///
-/// In each round, the mirror compares all keys with those of one revision of the source, and writes
-/// what is different. Then it copies the changes after that revision, with one transaction for each
-/// revision. A round begins at the revision that the last one has reached, if the source still has
-/// it. So a mirror that was interrupted goes on as if nothing had happened.
-public final class Mirror {
-  /// How many differences are collected before they are written.
-  private static final int SOME_CHANGES = 100;
+/// The mirror diffs the destination against one source revision and writes the differences. It then
+/// replays each later revision as one transaction. It starts from the last revision it replicated
+/// if the source still has it, so a restart neither skips nor repeats an event.
+final class Mirror {
+  /// How many differences are batched into one write.
+  private static final int DIFF_BATCH_SIZE = 100;
 
-  /// How long a mirror that is asked to end waits for more of the changes made until then.
-  private static final long LAST_NANOS = TimeUnit.SECONDS.toNanos(30);
+  /// How long a stopping mirror waits for outstanding events without receiving any.
+  private static final long DRAIN_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(30);
 
-  /// How often an idle mirror checks that the source has not gone back.
-  private static final long CHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
+  /// How often an idle mirror checks that the source has not been rolled back.
+  private static final long HISTORY_CHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  private final Settings settings;
+  private final Config config;
   private final KeyRange range;
-  private final KeyRange progress;
+  private final KeyRange markerKey;
   private final RetryingClient source;
   private final RetryingClient destination;
   private final MirroredLeases leases;
   private final CompletableFuture<Void> stop;
-  private final StatusLog report;
-  private boolean mayReplace;
+  private final StatusLog log;
 
-  /// What to copy.
+  /// `--overwrite` applies only until the mirror has claimed the destination.
+  private boolean mayOverwrite;
+
+  /// What to replicate, and how.
   ///
-  /// @param restoredRevision if this cluster was restored from a snapshot of the source, the
-  ///   revision of that snapshot; otherwise 0
-  /// @param replacesAll whether keys may be replaced that no mirror has written
-  /// @param mostOperations how many operations a transaction may have here
-  public record Settings(
-      ByteString prefix, long restoredRevision, boolean replacesAll, int mostOperations) {}
+  /// @param restoredRevision the revision of the source snapshot that the destination was restored
+  ///   from, or 0
+  /// @param overwrite whether to replace keys that no mirror has written
+  /// @param maxTxnOps the destination's limit on operations per transaction
+  record Config(ByteString prefix, long restoredRevision, boolean overwrite, int maxTxnOps) {}
 
-  /// The keys of the source at `sourceRevision` are equal to those here at `revision`.
-  public record Equality(long sourceRevision, long revision) {}
+  /// Two revisions at which the clusters hold the same keys and values.
+  record SyncPoint(long sourceRevision, long destinationRevision) {}
 
-  /// @param lines gets messages for the user
-  /// @param stop completes when the mirror is asked to end
-  public Mirror(
+  /// @param output receives status messages
+  /// @param stop completes to request a graceful stop
+  Mirror(
       Client source,
       Client destination,
-      Settings settings,
-      Consumer<String> lines,
+      Config config,
+      Consumer<String> output,
       CompletableFuture<Void> stop) {
-    this.settings = settings;
-    this.range = KeyRange.prefix(settings.prefix());
-    this.progress = ProgressMarker.key(settings.prefix());
-    this.source = new RetryingClient("the source", source, lines, stop);
-    this.destination = new RetryingClient("this cluster", destination, lines, stop);
+    this.config = config;
+    this.range = KeyRange.prefix(config.prefix());
+    this.markerKey = ProgressMarker.key(config.prefix());
+    this.source = new RetryingClient("the source", source, output, stop);
+    this.destination = new RetryingClient("the destination", destination, output, stop);
     this.leases = new MirroredLeases(this.source, this.destination);
     this.stop = stop;
-    this.report = new StatusLog(lines);
-    this.mayReplace = settings.replacesAll();
+    this.log = new StatusLog(output);
+    this.mayOverwrite = config.overwrite();
   }
 
-  /// Copies until the mirror is asked to end.
+  /// Replicates until stopped.
   ///
-  /// @throws MirrorFailure if it cannot go on, or if it is asked to end before all keys are equal
-  /// @throws ClientException if a cluster refuses a request for good
-  public Equality run() throws InterruptedException {
+  /// @throws CommandException if it cannot continue, or is stopped before the clusters are in sync
+  /// @throws ClientException if a request fails with a non-retryable error
+  SyncPoint run() throws InterruptedException {
     while (true) {
       try {
         leases.resume();
-        return round();
+        return syncAndFollow();
       } catch (ResyncException e) {
-        report.say(e.getMessage() + "; comparing all keys");
+        log.print(e.getMessage() + "; resyncing");
       }
     }
   }
 
-  private Equality round() throws InterruptedException {
-    ProgressMarker known = ProgressMarker.read(destination, progress);
-    ResponseHeader newest = source.ask(client -> client.kv().get(anyKey())).getHeader();
-    long cluster = newest.getClusterId();
-    boolean goesOn = known.exists() && known.cluster() == cluster;
-    long wanted = goesOn ? known.revision() : settings.restoredRevision();
-    long revision = wanted > 0 && isKept(wanted) ? wanted : newest.getRevision();
-    DestinationCheck protection = new DestinationCheck(source, destination, range, progress);
-    if (!mayReplace) {
-      protect(protection, known, cluster, revision);
+  private SyncPoint syncAndFollow() throws InterruptedException {
+    ProgressMarker marker = ProgressMarker.read(destination, markerKey);
+    ResponseHeader current = sourceHeader();
+    long clusterId = current.getClusterId();
+    boolean resuming = marker.exists() && marker.clusterId() == clusterId;
+    long preferred = resuming ? marker.sourceRevision() : config.restoredRevision();
+    long revision = preferred > 0 && sourceHas(preferred) ? preferred : current.getRevision();
+
+    DestinationCheck check = new DestinationCheck(source, destination, range, markerKey);
+    if (!mayOverwrite) {
+      checkDestination(check, marker, clusterId, revision);
     }
-
     WritePipeline writes =
-        new WritePipeline(destination, progress, known, cluster, settings.mostOperations());
-    writes.write(List.of(), revision); // from now on, an earlier mirror cannot write any more
-    writes.settle();
-    protection.requireOtherCluster();
-    mayReplace = false;
+        new WritePipeline(destination, markerKey, marker, clusterId, config.maxTxnOps());
+    writes.write(List.of(), revision); // fences off any earlier mirror
+    writes.flush();
+    check.requireDistinctClusters();
+    mayOverwrite = false;
 
-    // The watch starts first, so that it also reports a restart of the source during the
-    // comparison.
-    SourceEvents arrivals = new SourceEvents(revision);
+    // Start the watch first, so that it also detects a source restart during the diff.
+    SourceEvents events = new SourceEvents(revision);
     Watcher watcher =
         source
             .client()
             .watch()
-            .watch(WatchSpec.of(range).from(revision + 1).withProgress(), arrivals);
+            .watch(WatchSpec.of(range).from(revision + 1).withProgress(), events);
     try {
-      compare(revision, writes);
-      report.say("equal at revision " + revision + " of the source; following its changes");
-      return follow(cluster, arrivals, writes);
+      sync(revision, writes);
+      log.print("in sync at revision " + revision + " of the source; following its changes");
+      follow(clusterId, events, writes);
+      return finish(clusterId, events, writes);
     } finally {
       watcher.close();
-      arrivals.discard();
+      events.discard();
     }
   }
 
-  private Get anyKey() {
+  /// A cheap linearizable read within the range that the user is allowed to access.
+  private Get probe() {
     return Get.of(range).limit(1).keysOnly();
   }
 
-  /// Whether the source still has the keys of this revision.
-  private boolean isKept(long revision) {
+  private ResponseHeader sourceHeader() {
+    return source.get(probe()).getHeader();
+  }
+
+  private boolean sourceHas(long revision) {
     try {
-      var _ = source.ask(client -> client.kv().get(anyKey().revision(revision)));
+      source.get(probe().revision(revision));
       return true;
     } catch (ClientException e) {
       if (e.code() == Status.Code.OUT_OF_RANGE) {
@@ -150,174 +157,182 @@ public final class Mirror {
     }
   }
 
-  private void protect(
-      DestinationCheck protection, ProgressMarker known, long cluster, long revision) {
-    if (known.exists() || settings.restoredRevision() == 0) {
-      protection.requireOnlyCopies(known, cluster);
-    } else if (revision == settings.restoredRevision()) {
-      protection.requireRestored(revision);
+  private void checkDestination(
+      DestinationCheck check, ProgressMarker marker, long clusterId, long revision) {
+    if (marker.exists() || config.restoredRevision() == 0) {
+      check.requireOnlyMirroredKeys(marker, clusterId);
+    } else if (revision == config.restoredRevision()) {
+      check.requireRestoredFrom(revision);
     } else {
-      throw new MirrorFailure(
-          "the source no longer has revision %d: restore a newer snapshot here"
-              .formatted(settings.restoredRevision()));
+      throw new CommandException(
+          "the source no longer has revision %d; restore a newer snapshot"
+              .formatted(config.restoredRevision()));
     }
   }
 
-  /// Makes the keys here equal to those of a revision of the source.
-  private void compare(long revision, WritePipeline writes) {
-    List<Op> changes = new ArrayList<>();
-    RangeScanner there = new RangeScanner(source, range, revision, this::prepare);
-    new KeyDiff(there, new RangeScanner(destination, range, 0, _ -> {}))
-        .forEachDifference(
-            pair -> {
-              if (pair.there().filter(leases::hasEnded).isPresent()) {
-                return; // the source has deleted the key after this revision
-              }
-              changes.add(
-                  pair.there().map(this::put).orElseGet(() -> delete(pair.here().orElseThrow())));
-              if (changes.size() == SOME_CHANGES) {
-                writes.write(changes, revision);
-                changes.clear();
-              }
-            });
-    if (!changes.isEmpty()) {
-      writes.write(changes, revision);
+  /// Makes the destination match the source at `revision`.
+  private void sync(long revision, WritePipeline writes) {
+    List<Op> batch = new ArrayList<>();
+    forEachMismatch(
+        revision,
+        this::beforeSyncingPage,
+        mismatch -> {
+          batch.add(mismatch.source().map(this::put).orElseGet(() -> delete(mismatch.key())));
+          if (batch.size() == DIFF_BATCH_SIZE) {
+            writes.write(batch, revision);
+            batch.clear();
+          }
+        });
+    if (!batch.isEmpty()) {
+      writes.write(batch, revision);
     }
-    writes.settle();
+    writes.flush();
   }
 
-  /// Copies the leases of keys that are about to be compared.
-  private void prepare(List<KeyValue> pairs) {
+  private void beforeSyncingPage(List<KeyValue> page) {
     if (stop.isDone()) {
-      throw new MirrorFailure("stopped before all keys were compared; the same command goes on");
+      throw new CommandException(
+          "stopped before the initial sync finished; rerun the command to resume");
     }
-    leases.copyOf(pairs);
-    if (!pairs.isEmpty()) {
-      String last = pairs.getLast().getKey().toString(StandardCharsets.ISO_8859_1);
-      report.mention("compared all keys up to " + last);
-    }
-  }
-
-  private Op put(KeyValue pair) {
-    return Put.of(pair.getKey(), pair.getValue()).lease(leases.of(pair));
-  }
-
-  private static Op delete(KeyValue pair) {
-    return Delete.of(KeyRange.key(pair.getKey()));
-  }
-
-  private Equality follow(long cluster, SourceEvents arrivals, WritePipeline writes)
-      throws InterruptedException {
-    long checkedNanos = System.nanoTime();
-    while (!stop.isDone()) {
-      leases.forgetEnded();
-      if (arrivals.pollReconnect()) {
-        verifyAfterReconnect(cluster, arrivals.revision(), writes);
-      }
-      if (!copyNext(arrivals, writes) && System.nanoTime() - checkedNanos > CHECK_NANOS) {
-        source
-            .askOnce(client -> client.kv().get(anyKey()))
-            .ifPresent(now -> requireSameHistory(now.getHeader(), cluster, arrivals.revision()));
-        checkedNanos = System.nanoTime();
-      }
-      report.mention("copied up to revision " + arrivals.revision() + " of the source");
-    }
-    ResponseHeader newest = source.ask(client -> client.kv().get(anyKey())).getHeader();
-    requireSameHistory(newest, cluster, arrivals.revision());
-    copyRest(newest.getRevision(), arrivals, writes);
-    writes.settle();
-    long here =
-        destination.ask(client -> client.kv().get(Get.of(progress))).getHeader().getRevision();
-    verify(
-        arrivals.revision(),
-        key ->
-            new MirrorFailure(
-                "the key "
-                    + key
-                    + " differs from the source, which may have been restored, or it was"
-                    + " written here; run the same command again"));
-    leases.renewAll();
-    return new Equality(arrivals.revision(), here);
-  }
-
-  /// Starts a new round if the source was restored while the watch was disconnected. Its revision
-  /// alone does not tell, because it may have passed `copied` again.
-  private void verifyAfterReconnect(long cluster, long copied, WritePipeline writes) {
-    writes.settle();
-    requireSameHistory(
-        source.ask(client -> client.kv().get(anyKey())).getHeader(), cluster, copied);
-    verify(
-        copied,
-        key ->
-            new ResyncException("the key " + key + " differs from the source after a reconnect"));
-  }
-
-  /// Starts a new round if the source was restored or replaced. The watch cannot tell: it silently
-  /// waits for the revision after `copied`.
-  ///
-  /// @param now the header of a linearizable read that began after `copied` was received
-  private static void requireSameHistory(ResponseHeader now, long cluster, long copied) {
-    if (now.getClusterId() != cluster) {
-      throw new ResyncException("the source is now cluster %x".formatted(now.getClusterId()));
-    }
-    if (now.getRevision() < copied) {
-      throw new ResyncException(
-          "the source went back from revision %d to %d".formatted(copied, now.getRevision()));
+    leases.replicateFor(page);
+    if (!page.isEmpty()) {
+      log.printThrottled("synced through key " + quote(page.getLast().getKey()));
     }
   }
 
-  /// Compares all keys without writing any, and throws `failure` of the first key that differs.
-  private void verify(long revision, Function<String, RuntimeException> failure) {
-    report.say("verifying all keys against revision " + revision + " of the source");
+  /// Compares all keys without writing any, and throws `error` for the first that differs.
+  private void verify(long revision, Function<String, RuntimeException> error) {
+    log.print("verifying all keys against revision " + revision + " of the source");
+    forEachMismatch(
+        revision,
+        leases::replicateFor,
+        mismatch -> {
+          throw error.apply("key " + quote(mismatch.key()) + " differs from the source");
+        });
+  }
+
+  /// Skips keys whose lease has expired: the source deleted them after `revision`.
+  private void forEachMismatch(
+      long revision, Consumer<List<KeyValue>> onSourcePage, Consumer<KeyMismatch> action) {
     new KeyDiff(
-            new RangeScanner(source, range, revision, leases::copyOf),
-            new RangeScanner(destination, range, 0, _ -> {}))
-        .forEachDifference(
-            pair -> {
-              if (pair.there().filter(leases::hasEnded).isEmpty()) {
-                ByteString key = pair.there().or(pair::here).orElseThrow().getKey();
-                throw failure.apply(key.toString(StandardCharsets.ISO_8859_1));
+            new RangeScanner(source, range, revision, onSourcePage),
+            RangeScanner.latest(destination, range))
+        .forEach(
+            mismatch -> {
+              if (mismatch.source().filter(leases::isExpired).isEmpty()) {
+                action.accept(mismatch);
               }
             });
   }
 
-  /// Copies the changes that arrive next. Returns whether there were any.
-  private boolean copyNext(SourceEvents arrivals, WritePipeline writes)
+  /// Replays the source's events until the mirror is stopped.
+  private void follow(long clusterId, SourceEvents events, WritePipeline writes)
       throws InterruptedException {
-    leases.requireAll();
-    List<Event> events =
-        arrivals.next().stream()
-            .filter(event -> !ProgressMarker.isKeptIn(event.getKv().getKey()))
-            .toList();
-    if (events.isEmpty()) {
-      writes.settle();
-      return false;
+    long lastCheckNanos = System.nanoTime();
+    while (!stop.isDone()) {
+      leases.pruneIfDue();
+      if (events.pollReconnect()) {
+        verifyAfterReconnect(clusterId, events.revision(), writes);
+      }
+      if (!replayNext(events, writes) && System.nanoTime() - lastCheckNanos > HISTORY_CHECK_NANOS) {
+        source
+            .tryCall(client -> client.kv().get(probe()))
+            .ifPresent(
+                probed -> requireSameHistory(probed.getHeader(), clusterId, events.revision()));
+        lastCheckNanos = System.nanoTime();
+      }
+      log.printThrottled("replicated through revision " + events.revision() + " of the source");
     }
-    leases.copyOf(events.stream().map(Event::getKv).toList());
-    events.stream()
-        .collect(
-            Collectors.groupingBy(
-                event -> event.getKv().getModRevision(),
-                LinkedHashMap::new,
-                Collectors.mapping(this::change, Collectors.toList())))
-        .forEach((revision, changes) -> writes.write(changes, revision));
-    return true;
   }
 
-  private Op change(Event event) {
-    return event.getType() == Event.EventType.PUT ? put(event.getKv()) : delete(event.getKv());
-  }
-
-  /// Copies the changes up to revision `newest`.
-  private void copyRest(long newest, SourceEvents arrivals, WritePipeline writes)
+  /// Catches up with the source's current revision and verifies the result.
+  private SyncPoint finish(long clusterId, SourceEvents events, WritePipeline writes)
       throws InterruptedException {
-    long deadlineNanos = System.nanoTime() + LAST_NANOS;
-    while (arrivals.revision() < newest && System.nanoTime() < deadlineNanos) {
-      if (copyNext(arrivals, writes)) {
-        deadlineNanos = System.nanoTime() + LAST_NANOS;
+    ResponseHeader current = sourceHeader();
+    requireSameHistory(current, clusterId, events.revision());
+    drain(current.getRevision(), events, writes);
+    writes.flush();
+    long destinationRevision = destination.get(Get.of(markerKey)).getHeader().getRevision();
+    verify(
+        events.revision(),
+        mismatch ->
+            new CommandException(
+                mismatch
+                    + ": the source was restored or the destination was modified; rerun the command"));
+    leases.renewAll();
+    return new SyncPoint(events.revision(), destinationRevision);
+  }
+
+  private void drain(long lastRevision, SourceEvents events, WritePipeline writes)
+      throws InterruptedException {
+    long lastEventNanos = System.nanoTime();
+    while (events.revision() < lastRevision
+        && System.nanoTime() - lastEventNanos < DRAIN_TIMEOUT_NANOS) {
+      if (replayNext(events, writes)) {
+        lastEventNanos = System.nanoTime();
       } else {
         source.client().watch().requestProgress();
       }
     }
+  }
+
+  /// Forces a resync if the source was restored while the watch was disconnected. Comparing
+  /// revisions is not enough, because the source may have advanced past `replicated` again.
+  private void verifyAfterReconnect(long clusterId, long replicated, WritePipeline writes) {
+    writes.flush();
+    requireSameHistory(sourceHeader(), clusterId, replicated);
+    verify(replicated, mismatch -> new ResyncException(mismatch + " after a reconnect"));
+  }
+
+  /// Forces a resync if the source was restored or replaced. The watch does not report that: it
+  /// just waits for the revision after `replicated`.
+  ///
+  /// @param current the header of a linearizable read that started after `replicated` was received
+  private static void requireSameHistory(ResponseHeader current, long clusterId, long replicated) {
+    if (current.getClusterId() != clusterId) {
+      throw new ResyncException("the source is now cluster %x".formatted(current.getClusterId()));
+    }
+    if (current.getRevision() < replicated) {
+      throw new ResyncException(
+          "the source was rolled back from revision %d to %d"
+              .formatted(replicated, current.getRevision()));
+    }
+  }
+
+  /// Replays the next batch of events, and returns whether there were any.
+  private boolean replayNext(SourceEvents events, WritePipeline writes)
+      throws InterruptedException {
+    leases.requireNoneLost();
+    List<Event> batch =
+        events.poll().stream()
+            .filter(event -> !ProgressMarker.isMarkerKey(event.getKv().getKey()))
+            .toList();
+    if (batch.isEmpty()) {
+      writes.flush();
+      return false;
+    }
+    leases.replicateFor(batch.stream().map(Event::getKv).toList());
+    batch.stream()
+        .collect(
+            Collectors.groupingBy(
+                event -> event.getKv().getModRevision(),
+                LinkedHashMap::new,
+                Collectors.mapping(this::operation, Collectors.toList())))
+        .forEach((revision, operations) -> writes.write(operations, revision));
+    return true;
+  }
+
+  private Op operation(Event event) {
+    return event.getType() == Event.EventType.PUT
+        ? put(event.getKv())
+        : delete(event.getKv().getKey());
+  }
+
+  private Op put(KeyValue original) {
+    return Put.of(original.getKey(), original.getValue()).lease(leases.leaseFor(original));
+  }
+
+  private static Op delete(ByteString key) {
+    return Delete.of(KeyRange.key(key));
   }
 }

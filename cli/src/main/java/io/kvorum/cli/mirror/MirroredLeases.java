@@ -21,55 +21,105 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/// The leases of the copied keys. Each is granted here with the id and the TTL that it has at the
-/// source, and kept alive for as long as it lives there. So a key vanishes here only after it has
-/// vanished there.
+/// The leases of the replicated keys. Each is granted on the destination with its original ID and
+/// TTL, and kept alive while it exists on the source, so a copy never expires before its original.
 final class MirroredLeases {
-  private static final long CHECK_NANOS = TimeUnit.SECONDS.toNanos(10);
+  private static final long PRUNE_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   private final RetryingClient source;
   private final RetryingClient destination;
-  private final Map<Long, KeepAlive> kept = new HashMap<>();
+  private final Map<Long, KeepAlive> keepAlives = new HashMap<>();
   private final Set<Long> lost = ConcurrentHashMap.newKeySet();
-  private long checkedNanos = System.nanoTime();
+  private long lastPruneNanos = System.nanoTime();
 
   MirroredLeases(RetryingClient source, RetryingClient destination) {
     this.source = source;
     this.destination = destination;
   }
 
-  /// Begins to renew the leases that an earlier round or mirror has copied, before they end here.
+  /// Resumes renewing the leases that an earlier attempt or process replicated, before they expire.
   void resume() {
-    Set<Long> here = ids(destination.ask(MirroredLeases::list));
-    kept.keySet().stream().filter(id -> !here.contains(id)).toList().forEach(this::forget);
+    Set<Long> existing = ids(destination.call(MirroredLeases::list));
+    keepAlives.keySet().stream()
+        .filter(id -> !existing.contains(id))
+        .toList()
+        .forEach(this::stopRenewing);
     lost.clear();
-    copy(ids(source.ask(MirroredLeases::list)).stream().filter(here::contains));
+    replicate(ids(source.call(MirroredLeases::list)).stream().filter(existing::contains));
   }
 
-  /// Copies the leases of these pairs.
-  void copyOf(Collection<KeyValue> pairs) {
-    copy(pairs.stream().map(KeyValue::getLease).filter(id -> id != 0).distinct());
+  /// Replicates the leases that `keyValues` are attached to.
+  void replicateFor(Collection<KeyValue> keyValues) {
+    replicate(keyValues.stream().map(KeyValue::getLease).filter(id -> id != 0).distinct());
   }
 
-  private void copy(Stream<Long> ids) {
-    List<Long> missing = ids.filter(id -> !kept.containsKey(id)).toList();
-    List<LeaseTimeToLiveResponse> alive =
-        timesToLive(missing).stream().filter(MirroredLeases::exists).toList();
-    List<LeaseGrantResponse> _ = destination.askAll(alive, MirroredLeases::grant);
-    for (LeaseTimeToLiveResponse lease : alive) {
+  private void replicate(Stream<Long> ids) {
+    List<Long> missing = ids.filter(id -> !keepAlives.containsKey(id)).toList();
+    List<LeaseTimeToLiveResponse> live =
+        lookUp(missing).stream().filter(MirroredLeases::exists).toList();
+    destination.callEach(live, MirroredLeases::grantIfAbsent);
+    for (LeaseTimeToLiveResponse lease : live) {
       long id = lease.getID();
-      KeepAlive renewal = destination.client().lease().keepAlive(id, ttl(lease));
-      var _ = renewal.lost().thenRun(() -> lost.add(id));
-      kept.put(id, renewal);
+      KeepAlive keepAlive = destination.client().lease().keepAlive(id, ttl(lease));
+      var _ = keepAlive.lost().thenRun(() -> lost.add(id));
+      keepAlives.put(id, keepAlive);
     }
   }
 
-  private List<LeaseTimeToLiveResponse> timesToLive(List<Long> ids) {
-    return source.askAll(ids, (client, id) -> client.lease().timeToLive(id));
+  /// The lease to attach to the copy of `original`. That is none if the lease has expired on the
+  /// source, in which case the key's delete event is about to arrive.
+  long leaseFor(KeyValue original) {
+    return keepAlives.containsKey(original.getLease()) ? original.getLease() : 0;
   }
 
-  /// Whether there is such a lease. Its time may be over already, but then its keys are deleted
-  /// soon.
+  /// Whether `original` is attached to a lease that has expired on the source.
+  boolean isExpired(KeyValue original) {
+    return leaseFor(original) != original.getLease();
+  }
+
+  /// Forces a resync if the destination has lost a lease, and with it the attached keys.
+  void requireNoneLost() {
+    if (!lost.isEmpty()) {
+      throw new ResyncException("a replicated lease expired on the destination");
+    }
+  }
+
+  void pruneIfDue() {
+    if (System.nanoTime() - lastPruneNanos >= PRUNE_INTERVAL_NANOS) {
+      lastPruneNanos = System.nanoTime();
+      prune();
+    }
+  }
+
+  /// Stops renewing the leases that have expired on the source. A lagging member may omit live
+  /// leases from its list, so each missing one is confirmed individually. While the source is
+  /// unreachable, all leases are kept.
+  void prune() {
+    Optional<Set<Long>> listed = source.tryCall(MirroredLeases::list).map(MirroredLeases::ids);
+    if (listed.isPresent()) {
+      List<Long> missing =
+          keepAlives.keySet().stream().filter(id -> !listed.get().contains(id)).toList();
+      lookUp(missing).stream()
+          .filter(lease -> !exists(lease))
+          .forEach(lease -> stopRenewing(lease.getID()));
+    }
+  }
+
+  /// Renews every lease once more, so that each has its full TTL when the mirror exits.
+  void renewAll() {
+    destination.callEach(
+        List.copyOf(keepAlives.keySet()), (client, id) -> client.lease().renew(id));
+  }
+
+  private void stopRenewing(long id) {
+    Optional.ofNullable(keepAlives.remove(id)).ifPresent(KeepAlive::close);
+  }
+
+  private List<LeaseTimeToLiveResponse> lookUp(List<Long> ids) {
+    return source.callEach(ids, (client, id) -> client.lease().timeToLive(id));
+  }
+
+  /// True until the lease is revoked, which happens shortly after its TTL runs out.
   private static boolean exists(LeaseTimeToLiveResponse lease) {
     return lease.getGrantedTTL() > 0;
   }
@@ -86,65 +136,20 @@ final class MirroredLeases {
     return Duration.ofSeconds(lease.getGrantedTTL());
   }
 
-  private static CompletableFuture<LeaseGrantResponse> grant(
+  private static CompletableFuture<LeaseGrantResponse> grantIfAbsent(
       Client client, LeaseTimeToLiveResponse lease) {
     return client
         .lease()
         .grant(lease.getID(), ttl(lease))
         .exceptionallyCompose(
-            failure ->
-                isThereAlready(failure)
+            error ->
+                isAlreadyGranted(error)
                     ? CompletableFuture.completedFuture(LeaseGrantResponse.getDefaultInstance())
-                    : CompletableFuture.failedFuture(failure));
+                    : CompletableFuture.failedFuture(error));
   }
 
-  private static boolean isThereAlready(Throwable failure) {
-    return failure instanceof ClientException refusal
-        && "etcdserver: lease already exists".equals(refusal.getMessage());
-  }
-
-  /// The lease for the copy of a pair. There is none if the lease has ended at the source: the
-  /// mirror will soon hear that the key was deleted.
-  long of(KeyValue pair) {
-    return kept.containsKey(pair.getLease()) ? pair.getLease() : 0;
-  }
-
-  /// Whether the pair had a lease that has ended at the source.
-  boolean hasEnded(KeyValue pair) {
-    return of(pair) != pair.getLease();
-  }
-
-  /// Checks that no copied lease has ended here, which deletes its keys.
-  void requireAll() {
-    if (!lost.isEmpty()) {
-      throw new ResyncException("a copied lease has ended here");
-    }
-  }
-
-  /// Stops renewing the leases that have ended at the source, if that was not checked lately. A
-  /// member may list too few if it is behind, so it is also asked for each that it does not list.
-  /// If it does not answer, all are renewed: nobody knows whether they have ended.
-  void forgetEnded() {
-    if (System.nanoTime() - checkedNanos < CHECK_NANOS) {
-      return;
-    }
-    checkedNanos = System.nanoTime();
-    Optional<Set<Long>> alive = source.askOnce(MirroredLeases::list).map(MirroredLeases::ids);
-    if (alive.isPresent()) {
-      List<Long> missing = kept.keySet().stream().filter(id -> !alive.get().contains(id)).toList();
-      timesToLive(missing).stream()
-          .filter(lease -> !exists(lease))
-          .forEach(lease -> forget(lease.getID()));
-    }
-  }
-
-  private void forget(long id) {
-    Optional.ofNullable(kept.remove(id)).ifPresent(KeepAlive::close);
-  }
-
-  /// Renews all leases a last time, so that each has its whole TTL when the mirror ends.
-  void renewAll() {
-    var _ =
-        destination.askAll(List.copyOf(kept.keySet()), (client, id) -> client.lease().renew(id));
+  private static boolean isAlreadyGranted(Throwable error) {
+    return error instanceof ClientException
+        && "etcdserver: lease already exists".equals(error.getMessage());
   }
 }

@@ -1,60 +1,58 @@
 package io.kvorum.cli.mirror;
 
+import static io.kvorum.cli.output.Formatting.quote;
+
 import com.google.protobuf.ByteString;
+import io.kvorum.cli.command.CommandException;
 import io.kvorum.client.Get;
 import io.kvorum.client.KeyRange;
 import io.kvorum.proto.etcd.RangeResponse;
 import io.kvorum.proto.mvcc.KeyValue;
-import java.nio.charset.StandardCharsets;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/// How far a mirror has come. This is stored in a key of the cluster to which it copies, and every
-/// transaction of the mirror writes this key, too.
+/// The mirror's position, stored in a destination key that each of its transactions rewrites.
 ///
-/// The keys there have no change of the source after `revision`. Before following the source from
-/// there, they have to be compared with it: of `revision` itself changes may be missing, and keys
-/// vanish if their lease ends while no mirror runs.
+/// The destination has no change newer than `sourceRevision`. It must still be diffed before
+/// resuming: that revision may be only partly applied, and leases expire while no mirror runs.
 ///
-/// @param value of the key, different for each transaction; empty if there is no such key
-/// @param cluster the id of the source's cluster
-/// @param revision a revision of the source
-/// @param writtenAt the revision here at which the key was written
-record ProgressMarker(ByteString value, long cluster, long revision, long writtenAt) {
-  private static final ByteString FOLDER = ByteString.copyFromUtf8("kvorum/mirror/");
-  private static final Pattern VALUE = Pattern.compile("([0-9a-f]{1,16}) ([0-9]{1,18}) .*");
+/// @param value the key's value, unique per transaction; empty if the key does not exist
+/// @param clusterId the source's cluster ID
+/// @param modRevision the destination revision that wrote the key
+record ProgressMarker(ByteString value, long clusterId, long sourceRevision, long modRevision) {
+  private static final ByteString KEY_PREFIX = ByteString.copyFromUtf8("kvorum/mirror/");
+  private static final Pattern FORMAT = Pattern.compile("([0-9a-f]{1,16}) ([0-9]{1,18}) .*");
 
-  /// The key for the mirror of a prefix.
+  /// The marker key of the mirror for `prefix`.
   static KeyRange key(ByteString prefix) {
-    return KeyRange.key(FOLDER.concat(prefix));
+    return KeyRange.key(KEY_PREFIX.concat(prefix));
   }
 
-  /// Whether a mirror keeps its progress in this key. Such keys are never copied.
-  static boolean isKeptIn(ByteString key) {
-    return key.startsWith(FOLDER);
+  /// Whether `key` holds any mirror's marker. Such keys are never replicated.
+  static boolean isMarkerKey(ByteString key) {
+    return key.startsWith(KEY_PREFIX);
   }
 
-  /// @param transaction a text that no other transaction has
-  static ByteString value(long cluster, long revision, String transaction) {
-    return ByteString.copyFromUtf8(Long.toHexString(cluster) + " " + revision + " " + transaction);
+  static ByteString encode(long clusterId, long sourceRevision, String txnId) {
+    return ByteString.copyFromUtf8(
+        Long.toHexString(clusterId) + " " + sourceRevision + " " + txnId);
   }
 
   static ProgressMarker read(RetryingClient destination, KeyRange key) {
-    RangeResponse found = destination.ask(client -> client.kv().get(Get.of(key)));
-    if (found.getKvsCount() == 0) {
+    RangeResponse response = destination.get(Get.of(key));
+    if (response.getKvsCount() == 0) {
       return new ProgressMarker(ByteString.EMPTY, 0, 0, 0);
     }
-    KeyValue pair = found.getKvs(0);
-    Matcher value = VALUE.matcher(pair.getValue().toString(StandardCharsets.ISO_8859_1));
-    if (!value.matches()) {
-      throw new MirrorFailure(
-          "the key " + pair.getKey().toString(StandardCharsets.ISO_8859_1) + " is not of a mirror");
+    KeyValue stored = response.getKvs(0);
+    Matcher fields = FORMAT.matcher(stored.getValue().toStringUtf8());
+    if (!fields.matches()) {
+      throw new CommandException("key " + quote(stored.getKey()) + " is not a progress marker");
     }
     return new ProgressMarker(
-        pair.getValue(),
-        Long.parseUnsignedLong(value.group(1), 16),
-        Long.parseLong(value.group(2)),
-        pair.getModRevision());
+        stored.getValue(),
+        Long.parseUnsignedLong(fields.group(1), 16),
+        Long.parseLong(fields.group(2)),
+        stored.getModRevision());
   }
 
   boolean exists() {

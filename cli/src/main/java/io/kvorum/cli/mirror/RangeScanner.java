@@ -13,68 +13,75 @@ import java.util.Optional;
 import java.util.Queue;
 import java.util.function.Consumer;
 
-/// The pairs of a range in the order of their keys. They are read in pages of at most a thousand
-/// pairs, and of about a mebibyte.
+/// Iterates over a range in key order, skipping progress markers. It fetches one page at a time and
+/// adapts the page size to the size of the values.
 final class RangeScanner {
-  private static final int MOST_PAIRS = 1000;
-  private static final int FIRST_PAIRS = 100;
-  private static final long WANTED_BYTES = 1 << 20;
-  private static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
+  private static final int INITIAL_PAGE_KEYS = 100;
+  private static final int MAX_PAGE_KEYS = 1000;
+  private static final long TARGET_PAGE_BYTES = 1 << 20;
+  private static final ByteString NUL = ByteString.copyFrom(new byte[1]);
 
-  private final RetryingClient side;
+  private final RetryingClient cluster;
   private final long revision;
-  private final Consumer<List<KeyValue>> whenRead;
+  private final Consumer<List<KeyValue>> onPage;
   private final Queue<KeyValue> page = new ArrayDeque<>();
-  private KeyRange rest;
-  private int limit = FIRST_PAIRS;
+  private KeyRange remaining;
+  private int limit = INITIAL_PAGE_KEYS;
   private boolean hasMore = true;
 
-  /// @param revision at which all pages are read; 0 for the newest, which may change meanwhile
-  /// @param whenRead gets the pairs of each page before they are returned
+  /// @param onPage sees each page before any of its key-values is returned
   RangeScanner(
-      RetryingClient side, KeyRange range, long revision, Consumer<List<KeyValue>> whenRead) {
-    this.side = side;
-    this.rest = range;
+      RetryingClient cluster, KeyRange range, long revision, Consumer<List<KeyValue>> onPage) {
+    this.cluster = cluster;
+    this.remaining = range;
     this.revision = revision;
-    this.whenRead = whenRead;
+    this.onPage = onPage;
   }
 
-  /// The first pair that has not been taken. There is none at the end.
-  Optional<KeyValue> first() {
+  /// Reads each page at the latest revision, so the scan is not a consistent snapshot.
+  static RangeScanner latest(RetryingClient cluster, KeyRange range) {
+    return new RangeScanner(cluster, range, 0, _ -> {});
+  }
+
+  /// The next key-value, or empty at the end of the range.
+  Optional<KeyValue> peek() {
     while (page.isEmpty() && hasMore) {
-      readOn();
+      loadPage();
     }
     return Optional.ofNullable(page.peek());
   }
 
-  void take() {
-    KeyValue _ = page.remove();
+  /// Consumes the key-value that [#peek] returned.
+  KeyValue next() {
+    return page.remove();
   }
 
-  private void readOn() {
-    RangeResponse answer = nextPage();
-    List<KeyValue> pairs = answer.getKvsList();
-    hasMore = answer.getMore();
+  private void loadPage() {
+    RangeResponse response = fetch();
+    List<KeyValue> fetched = response.getKvsList();
+    hasMore = response.getMore();
     if (hasMore) {
-      rest = KeyRange.between(pairs.getLast().getKey().concat(ZERO), rest.end());
-      limit = Math.clamp(WANTED_BYTES * pairs.size() / answer.getSerializedSize(), 1, MOST_PAIRS);
+      remaining = KeyRange.between(fetched.getLast().getKey().concat(NUL), remaining.end());
+      limit =
+          Math.clamp(
+              TARGET_PAGE_BYTES * fetched.size() / response.getSerializedSize(), 1, MAX_PAGE_KEYS);
     }
-    List<KeyValue> copied =
-        pairs.stream().filter(pair -> !ProgressMarker.isKeptIn(pair.getKey())).toList();
-    whenRead.accept(copied);
-    page.addAll(copied);
+    List<KeyValue> data =
+        fetched.stream()
+            .filter(keyValue -> !ProgressMarker.isMarkerKey(keyValue.getKey()))
+            .toList();
+    onPage.accept(data);
+    page.addAll(data);
   }
 
-  /// Reads a page. If its values are so large that the client refuses the answer, reads a smaller
-  /// one.
-  private RangeResponse nextPage() {
+  /// Retries with a lower limit while the response is too large.
+  private RangeResponse fetch() {
     while (true) {
-      Get get = Get.of(rest).revision(revision).limit(limit);
       try {
-        return side.ask(client -> client.kv().get(get));
+        return cluster.get(Get.of(remaining).revision(revision).limit(limit));
       } catch (ClientException e) {
         if (e.code() == Status.Code.OUT_OF_RANGE) {
-          throw new ResyncException("revision " + revision + " has been compacted at the source");
+          throw new ResyncException("the source compacted revision " + revision);
         }
         if (!RetryingClient.isTooLarge(e) || limit == 1) {
           throw e;

@@ -1,31 +1,34 @@
 package io.kvorum.cli.mirror;
 
+import static io.kvorum.cli.command.Rpcs.await;
+
 import io.grpc.Status;
+import io.kvorum.cli.command.CommandException;
+import io.kvorum.cli.command.Rpcs;
 import io.kvorum.client.Client;
 import io.kvorum.client.ClientException;
+import io.kvorum.client.Get;
+import io.kvorum.proto.etcd.RangeResponse;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
-/// One of the two clusters. A request that fails for a reason that may pass is made again until it
-/// succeeds. So it must do no harm if it is carried out twice.
+/// Makes blocking calls to one cluster, and retries transient failures until the mirror is stopped.
+/// Requests must be idempotent.
 ///
-/// If a cluster does not answer the very first request, the mirror ends: the address is probably
-/// wrong.
+/// Nothing is retried before the first successful call, because the address is probably wrong.
 final class RetryingClient {
-  private static final long PAUSE_MILLIS = 500;
-  private static final int MOST_AT_ONCE = 256;
+  private static final long BACKOFF_MILLIS = 500;
+  private static final int MAX_CONCURRENT_CALLS = 256;
 
-  /// The codes of failures that would only come back.
-  private static final Set<Status.Code> LASTING =
+  private static final Set<Status.Code> NON_RETRYABLE =
       Set.of(
           Status.Code.INVALID_ARGUMENT,
           Status.Code.FAILED_PRECONDITION,
@@ -37,81 +40,81 @@ final class RetryingClient {
   private final String name;
   private final Client client;
   private final CompletableFuture<Void> stop;
-  private final StatusLog report;
-  private boolean hasAnswered;
+  private final StatusLog log;
+  private boolean hasResponded;
 
-  /// @param stop completes when the mirror is asked to end; then nothing is repeated any more
-  RetryingClient(String name, Client client, Consumer<String> lines, CompletableFuture<Void> stop) {
+  /// @param name identifies the cluster in messages
+  RetryingClient(
+      String name, Client client, Consumer<String> output, CompletableFuture<Void> stop) {
     this.name = name;
     this.client = client;
     this.stop = stop;
-    this.report = new StatusLog(lines);
+    this.log = new StatusLog(output);
   }
 
   Client client() {
     return client;
   }
 
-  <R> R ask(Function<Client, CompletableFuture<R>> request) {
-    return answer(request.apply(client), () -> request.apply(client));
+  RangeResponse get(Get get) {
+    return call(cluster -> cluster.kv().get(get));
   }
 
-  /// Makes a request that is not worth repeating. The result is empty if it fails.
-  <R> Optional<R> askOnce(Function<Client, CompletableFuture<R>> request) {
-    return request.apply(client).handle((answer, _) -> Optional.ofNullable(answer)).join();
+  <R> R call(Function<Client, CompletableFuture<R>> request) {
+    return awaitWithRetries(request.apply(client), () -> request.apply(client));
   }
 
-  /// Makes a request about each of the subjects, many at once, and returns the answers in the same
-  /// order.
-  <A, R> List<R> askAll(List<A> subjects, BiFunction<Client, A, CompletableFuture<R>> request) {
-    List<R> answers = new ArrayList<>();
-    for (int first = 0; first < subjects.size(); first += MOST_AT_ONCE) {
-      List<A> some = subjects.subList(first, Math.min(subjects.size(), first + MOST_AT_ONCE));
-      List<CompletableFuture<R>> running =
-          some.stream().map(subject -> request.apply(client, subject)).toList();
-      for (int i = 0; i < some.size(); i++) {
-        A subject = some.get(i);
-        answers.add(answer(running.get(i), () -> request.apply(client, subject)));
+  /// Makes a best-effort call without retries. The result is empty if it fails.
+  <R> Optional<R> tryCall(Function<Client, CompletableFuture<R>> request) {
+    return request.apply(client).handle((response, _) -> Optional.ofNullable(response)).join();
+  }
+
+  /// Makes one call per item, concurrently, and returns the responses in the same order.
+  <T, R> List<R> callEach(List<T> items, BiFunction<Client, T, CompletableFuture<R>> request) {
+    List<R> responses = new ArrayList<>();
+    for (int first = 0; first < items.size(); first += MAX_CONCURRENT_CALLS) {
+      List<T> batch = items.subList(first, Math.min(items.size(), first + MAX_CONCURRENT_CALLS));
+      List<CompletableFuture<R>> calls =
+          batch.stream().map(item -> request.apply(client, item)).toList();
+      for (int i = 0; i < batch.size(); i++) {
+        T item = batch.get(i);
+        responses.add(awaitWithRetries(calls.get(i), () -> request.apply(client, item)));
       }
     }
-    return answers;
+    return responses;
   }
 
-  private <R> R answer(CompletableFuture<R> first, Supplier<CompletableFuture<R>> again) {
-    CompletableFuture<R> running = first;
-    while (true) {
+  private <R> R awaitWithRetries(CompletableFuture<R> first, Supplier<CompletableFuture<R>> retry) {
+    for (CompletableFuture<R> attempt = first; ; attempt = retry.get()) {
       try {
-        R answer = running.join();
-        hasAnswered = true;
-        return answer;
-      } catch (CompletionException e) {
-        endure(e);
-        running = again.get();
+        R response = await(attempt);
+        hasResponded = true;
+        return response;
+      } catch (ClientException e) {
+        backOffOrThrow(e);
       }
     }
   }
 
-  /// Waits a moment after a failure that may pass, and throws any other.
-  void endure(CompletionException failed) {
-    if (!(failed.getCause() instanceof ClientException failure)) {
-      throw failed;
+  /// Returns after a delay if the failed call should be retried, and throws otherwise.
+  void backOffOrThrow(ClientException error) {
+    if (NON_RETRYABLE.contains(error.code()) || isTooLarge(error)) {
+      throw error;
     }
-    if (LASTING.contains(failure.code()) || isTooLarge(failure)) {
-      throw failure;
+    if (!hasResponded) {
+      throw new CommandException("cannot reach " + name + ": " + Rpcs.describe(error));
     }
-    if (!hasAnswered) {
-      throw new MirrorFailure("cannot reach " + name + ": " + failure.getMessage());
-    }
-    report.mention("waiting for " + name + ": " + failure.getMessage());
-    var _ = stop.copy().completeOnTimeout(null, PAUSE_MILLIS, TimeUnit.MILLISECONDS).join();
+    log.printThrottled("waiting for " + name + ": " + Rpcs.describe(error));
+    stop.copy().completeOnTimeout(null, BACKOFF_MILLIS, TimeUnit.MILLISECONDS).join();
     if (stop.isDone()) {
-      throw new MirrorFailure("stopped while waiting for " + name + "; the same command goes on");
+      throw new CommandException(
+          "stopped while waiting for " + name + "; rerun the command to resume");
     }
   }
 
-  /// Whether an answer was larger than the server may send or this program accepts.
-  static boolean isTooLarge(ClientException failure) {
-    return failure.code() == Status.Code.RESOURCE_EXHAUSTED
-        && !String.valueOf(failure.getMessage()).startsWith("etcdserver: ");
+  /// Whether the response exceeded the server's send limit or the client's receive limit.
+  static boolean isTooLarge(ClientException error) {
+    return error.code() == Status.Code.RESOURCE_EXHAUSTED
+        && !String.valueOf(error.getMessage()).startsWith("etcdserver: ");
   }
 }

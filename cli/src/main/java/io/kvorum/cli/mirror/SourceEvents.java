@@ -11,34 +11,34 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
-/// Hands the events of the source over to the thread that copies them. If that thread is slower
-/// than the source, the client's thread waits, and the client pauses the watch.
+/// Hands the source's watch events to the mirror's thread. The queue holds one batch, so a slow
+/// destination blocks the listener, and the client applies backpressure to the watch.
 final class SourceEvents implements WatchListener {
-  private static final int WAIT_MILLIS = 100;
+  private static final int POLL_MILLIS = 100;
 
-  /// Events, and the revision up to which there are no others.
-  private record Arrival(List<Event> events, long revision) {}
+  /// Events, and the revision through which the stream is complete.
+  private record EventBatch(List<Event> events, long revision) {}
 
-  private final BlockingQueue<Arrival> queue = new ArrayBlockingQueue<>(1);
+  private final BlockingQueue<EventBatch> queue = new ArrayBlockingQueue<>(1);
   private final AtomicBoolean reconnected = new AtomicBoolean();
-  private volatile @Nullable ClientException end;
+  private volatile @Nullable ClientException error;
 
-  /// Owned by the thread that copies.
+  /// Confined to the mirror's thread.
   private long revision;
 
-  /// @param revision the one before the first that is watched
+  /// @param revision the revision just before the watch's start revision
   SourceEvents(long revision) {
     this.revision = revision;
   }
 
   @Override
   public void onEvents(List<Event> events) {
-    handOver(new Arrival(events, events.getLast().getKv().getModRevision()));
+    enqueue(new EventBatch(events, events.getLast().getKv().getModRevision()));
   }
 
   @Override
   public void onProgress(long reached) {
-    handOver(new Arrival(List.of(), reached));
+    enqueue(new EventBatch(List.of(), reached));
   }
 
   @Override
@@ -46,50 +46,48 @@ final class SourceEvents implements WatchListener {
     reconnected.set(true);
   }
 
+  @Override
+  public void onError(ClientException reason) {
+    error = reason;
+  }
+
+  private void enqueue(EventBatch batch) {
+    try {
+      queue.put(batch);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new IllegalStateException("interrupted while enqueuing events", e);
+    }
+  }
+
   /// Whether the watch has reconnected since the last call.
   boolean pollReconnect() {
     return reconnected.getAndSet(false);
   }
 
-  private void handOver(Arrival arrival) {
-    try {
-      queue.put(arrival);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new IllegalStateException("interrupted with events that were not copied", e);
+  /// Returns the next events, or none after a progress notification or a short timeout.
+  List<Event> poll() throws InterruptedException {
+    EventBatch batch = queue.poll(POLL_MILLIS, TimeUnit.MILLISECONDS);
+    if (batch != null) {
+      revision = Math.max(revision, batch.revision());
+      return batch.events();
     }
-  }
-
-  @Override
-  public void onError(ClientException reason) {
-    end = reason;
-  }
-
-  /// Takes the next events. There are none if the source only reports progress, or if nothing
-  /// arrives within a moment.
-  List<Event> next() throws InterruptedException {
-    Arrival next = queue.poll(WAIT_MILLIS, TimeUnit.MILLISECONDS);
-    if (next != null) {
-      revision = Math.max(revision, next.revision());
-      return next.events();
-    }
-    ClientException reason = end;
+    ClientException reason = error;
     if (reason == null) {
       return List.of();
     }
     if (reason.code() == Status.Code.OUT_OF_RANGE) {
-      throw new ResyncException(
-          "changes have been compacted at the source before they were copied");
+      throw new ResyncException("the source compacted events that were not yet replicated");
     }
     throw reason;
   }
 
-  /// The revision of the source up to which all events have been taken.
+  /// The source revision through which [#poll] has returned every event.
   long revision() {
     return revision;
   }
 
-  /// Lets a thread of the client go on that still waits. Call this after closing the watcher.
+  /// Releases a blocked listener. Call it after closing the watcher.
   void discard() {
     queue.clear();
   }

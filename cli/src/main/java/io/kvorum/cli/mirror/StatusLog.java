@@ -3,26 +3,26 @@ package io.kvorum.cli.mirror;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
-/// Tells the user what happens.
+/// Prints status messages for the operator.
 final class StatusLog {
-  private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(30);
+  private static final long THROTTLE_NANOS = TimeUnit.SECONDS.toNanos(30);
 
-  private final Consumer<String> lines;
-  private long lastNanos = System.nanoTime() - PAUSE_NANOS;
+  private final Consumer<String> output;
+  private long lastPrintNanos = System.nanoTime() - THROTTLE_NANOS;
 
-  StatusLog(Consumer<String> lines) {
-    this.lines = lines;
+  StatusLog(Consumer<String> output) {
+    this.output = output;
   }
 
-  void say(String line) {
-    lastNanos = System.nanoTime();
-    lines.accept(line);
+  void print(String message) {
+    lastPrintNanos = System.nanoTime();
+    output.accept(message);
   }
 
-  /// Prints the line unless there was another one in the last thirty seconds.
-  void mention(String line) {
-    if (System.nanoTime() - lastNanos >= PAUSE_NANOS) {
-      say(line);
+  /// Drops the message if another one was printed recently.
+  void printThrottled(String message) {
+    if (System.nanoTime() - lastPrintNanos >= THROTTLE_NANOS) {
+      print(message);
     }
   }
 }

@@ -1,5 +1,7 @@
 package io.kvorum.cli.mirror;
 
+import static io.kvorum.cli.command.Rpcs.await;
+
 import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import io.kvorum.client.ClientException;
@@ -15,146 +17,140 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.ThreadLocalRandom;
 
-/// Writes changes in order, each of them exactly once, with many transactions under way at a time.
+/// Applies transactions to the destination in order and exactly once, with many in flight.
 ///
-/// Each transaction stores a [ProgressMarker], and requires the one that the transaction before it
-/// has stored. So it has no effect before its turn, and none if it arrives twice. When the outcome
-/// of a transaction is unknown, the stored progress shows which ones have been carried out. The
-/// others are sent again.
+/// The transactions form a compare-and-swap chain: each writes a unique [ProgressMarker] and is
+/// conditional on its predecessor's. One that arrives early or twice therefore has no effect. After
+/// a failure, the stored marker shows how far the chain got, and the rest is resent.
 final class WritePipeline {
-  private static final int MOST_UNDER_WAY = 64;
-  private static final long MOST_BYTES = 1 << 20;
+  private static final int MAX_IN_FLIGHT = 64;
+  private static final long MAX_TXN_BYTES = 1 << 20;
 
-  /// After so many transactions without trouble, one more may be under way.
-  private static final int CALM = 500;
+  /// The window halves on each failure, and grows by one after this many commits.
+  private static final int COMMITS_PER_WINDOW_INCREASE = 500;
 
   private final RetryingClient destination;
-  private final KeyRange progress;
-  private final long cluster;
-  private final int mostChanges;
-  private final String writer = Long.toHexString(ThreadLocalRandom.current().nextLong());
-  private final Deque<Step> waiting = new ArrayDeque<>();
-  private final Deque<Sent> underWay = new ArrayDeque<>();
-  private ByteString newest;
-  private long steps;
-  private long carriedOut;
-  private int window = MOST_UNDER_WAY;
+  private final KeyRange markerKey;
+  private final long clusterId;
+  private final int maxChangesPerTxn;
+  private final String writerId = Long.toHexString(ThreadLocalRandom.current().nextLong());
 
-  /// @param before the progress that is stored now
-  /// @param cluster the id of the source's cluster
-  /// @param mostOperations how many operations a transaction may have
+  private final Deque<ChainedTxn> queued = new ArrayDeque<>();
+  private final Deque<SentTxn> inFlight = new ArrayDeque<>();
+  private ByteString lastMarker;
+  private long sequence;
+  private long commits;
+  private int window = MAX_IN_FLIGHT;
+
+  /// A transaction with the marker it expects and the marker it writes.
+  private record ChainedTxn(Txn txn, ByteString before, ByteString after) {}
+
+  private record SentTxn(ChainedTxn link, CompletableFuture<TxnResponse> response) {}
+
+  /// @param stored the marker that the destination currently holds
+  /// @param clusterId the source's cluster ID
   WritePipeline(
       RetryingClient destination,
-      KeyRange progress,
-      ProgressMarker before,
-      long cluster,
-      int mostOperations) {
+      KeyRange markerKey,
+      ProgressMarker stored,
+      long clusterId,
+      int maxTxnOps) {
     this.destination = destination;
-    this.progress = progress;
-    this.newest = before.value();
-    this.cluster = cluster;
-    this.mostChanges = Math.max(1, mostOperations - 1);
+    this.markerKey = markerKey;
+    this.lastMarker = stored.value();
+    this.clusterId = clusterId;
+    this.maxChangesPerTxn = Math.max(1, maxTxnOps - 1); // one operation writes the marker
   }
 
-  /// A transaction, and the values of the progress before and after it.
-  private record Step(Txn txn, ByteString before, ByteString after) {}
-
-  private record Sent(Step step, CompletableFuture<TxnResponse> answer) {}
-
-  /// Writes changes of one revision of the source, and its number as the progress. There may be no
-  /// changes. This is one transaction, unless that would have too many operations or more than a
-  /// mebibyte.
+  /// Writes the changes of one source revision, which may be empty, and advances the marker. They
+  /// are atomic unless they exceed the operation or size limit. Blocks while the window is full.
   void write(List<Op> changes, long revision) {
     int first = 0;
     long bytes = 0;
     for (int i = 0; i < changes.size(); i++) {
       long size = changes.get(i).asOp().getSerializedSize();
-      if (i > first && (i - first == mostChanges || bytes + size > MOST_BYTES)) {
-        writeAtOnce(changes.subList(first, i), revision);
+      if (i > first && (i - first == maxChangesPerTxn || bytes + size > MAX_TXN_BYTES)) {
+        submit(changes.subList(first, i), revision);
         first = i;
         bytes = 0;
       }
       bytes += size;
     }
-    writeAtOnce(changes.subList(first, changes.size()), revision);
+    submit(changes.subList(first, changes.size()), revision);
   }
 
-  private void writeAtOnce(List<Op> changes, long revision) {
-    ByteString after = ProgressMarker.value(cluster, revision, writer + "-" + ++steps);
+  /// Blocks until every write has committed.
+  void flush() {
+    while (!inFlight.isEmpty()) {
+      awaitOldest();
+    }
+  }
+
+  private void submit(List<Op> changes, long revision) {
+    ByteString marker = ProgressMarker.encode(clusterId, revision, writerId + "-" + ++sequence);
     List<Op> operations = new ArrayList<>(changes);
-    operations.add(Put.of(progress.key(), after));
-    Guard turn =
-        newest.isEmpty()
-            ? Guard.createRevision(progress, CompareResult.EQUAL, 0)
-            : Guard.value(progress, CompareResult.EQUAL, newest);
-    waiting.add(new Step(Txn.when(turn).then(operations.toArray(Op[]::new)), newest, after));
-    newest = after;
-    send();
-    while (!waiting.isEmpty()) {
-      settleFirst();
+    operations.add(Put.of(markerKey.key(), marker));
+    Guard isNext =
+        lastMarker.isEmpty()
+            ? Guard.createRevision(markerKey, CompareResult.EQUAL, 0)
+            : Guard.value(markerKey, CompareResult.EQUAL, lastMarker);
+    queued.add(
+        new ChainedTxn(Txn.when(isNext).then(operations.toArray(Op[]::new)), lastMarker, marker));
+    lastMarker = marker;
+    fillWindow();
+    while (!queued.isEmpty()) {
+      awaitOldest();
     }
   }
 
-  private void send() {
-    while (underWay.size() < window && !waiting.isEmpty()) {
-      Step next = waiting.remove();
-      underWay.add(new Sent(next, destination.client().kv().txn(next.txn())));
+  private void fillWindow() {
+    while (inFlight.size() < window && !queued.isEmpty()) {
+      ChainedTxn next = queued.remove();
+      inFlight.add(new SentTxn(next, destination.client().kv().txn(next.txn())));
     }
   }
 
-  /// Waits until everything has been carried out.
-  void settle() {
-    while (!underWay.isEmpty()) {
-      settleFirst();
-    }
-  }
-
-  private void settleFirst() {
-    if (isCarriedOut(underWay.getFirst().answer())) {
-      Sent _ = underWay.remove();
-      if (++carriedOut % CALM == 0) {
-        window = Math.min(window + 1, MOST_UNDER_WAY);
+  private void awaitOldest() {
+    if (committed(inFlight.getFirst().response())) {
+      inFlight.removeFirst();
+      if (++commits % COMMITS_PER_WINDOW_INCREASE == 0) {
+        window = Math.min(window + 1, MAX_IN_FLIGHT);
       }
     } else {
-      takeBack();
+      requeueUncommitted();
+      // etcd may reorder concurrent requests, and a smaller window makes that less likely.
+      window = Math.max(1, window / 2);
     }
-    send();
+    fillWindow();
   }
 
-  private boolean isCarriedOut(CompletableFuture<TxnResponse> answer) {
+  private boolean committed(CompletableFuture<TxnResponse> response) {
     try {
-      return answer.join().getSucceeded();
-    } catch (CompletionException e) {
-      if (e.getCause() instanceof ClientException failure
-          && failure.code() == Status.Code.NOT_FOUND) {
-        throw new ResyncException("a copied lease has ended here");
+      return await(response).getSucceeded();
+    } catch (ClientException e) {
+      if (e.code() == Status.Code.NOT_FOUND) {
+        throw new ResyncException("a replicated lease expired on the destination");
       }
-      destination.endure(e);
+      destination.backOffOrThrow(e);
       return false;
     }
   }
 
-  /// Waits until nothing is under way, and lets those transactions wait again that have not been
-  /// carried out.
-  ///
-  /// From now on, fewer are under way. etcd may carry out requests in another order than they were
-  /// sent, so that a transaction comes before its turn.
-  private void takeBack() {
-    for (Sent sent : underWay) {
-      boolean _ = sent.answer().handle((_, _) -> true).join();
+  /// Waits for everything in flight, then requeues the transactions after the stored marker.
+  private void requeueUncommitted() {
+    for (SentTxn sent : inFlight) {
+      sent.response().handle((_, _) -> true).join();
     }
-    ByteString stored = ProgressMarker.read(destination, progress).value();
-    if (!stored.equals(underWay.getFirst().step().before())
-        && underWay.stream().noneMatch(sent -> sent.step().after().equals(stored))) {
-      throw new ResyncException("another mirror has written the same keys");
+    ByteString stored = ProgressMarker.read(destination, markerKey).value();
+    if (!stored.equals(inFlight.getFirst().link().before())
+        && inFlight.stream().noneMatch(sent -> sent.link().after().equals(stored))) {
+      throw new ResyncException("another mirror is writing the same keys");
     }
-    while (!underWay.isEmpty() && !underWay.getLast().step().after().equals(stored)) {
-      waiting.addFirst(underWay.removeLast().step());
+    while (!inFlight.isEmpty() && !inFlight.getLast().link().after().equals(stored)) {
+      queued.addFirst(inFlight.removeLast().link());
     }
-    underWay.clear();
-    window = Math.max(1, window / 2);
+    inFlight.clear();
   }
 }

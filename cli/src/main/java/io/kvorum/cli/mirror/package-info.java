@@ -1,12 +1,10 @@
-/// `kvorum mirror`: copies the keys of another cluster to this one, and follows their changes.
+/// `kvorum mirror`: replicates the keys and leases of a source cluster to a destination cluster.
 ///
-/// [Mirror] works in rounds. Each round begins with the [ProgressMarker] that is stored here, makes
-/// the keys equal to those of the source ([KeyDiff]), and then copies one change after the other
-/// ([WritePipeline]). Whatever is unexpected ends the round ([ResyncException]), and the next one
-/// finds out what is missing. [MirroredLeases] keeps the leases of the copied keys alive.
+/// Start at [Mirror]. It reads the destination's [ProgressMarker], brings the destination in line
+/// with one source revision ([KeyDiff]), and then replays the source's events ([WritePipeline]).
+/// Anything unexpected throws [ResyncException], which restarts from the diff.
 ///
-/// Everything belongs to the main thread. Only [SourceEvents] gets its events on threads of the
-/// client.
+/// Everything runs on the main thread, except that [SourceEvents] is fed by the client's threads.
 @NullMarked
 package io.kvorum.cli.mirror;
 

@@ -1,9 +1,9 @@
 package io.kvorum.cli.server;
 
+import io.kvorum.cli.command.DnsCache;
 import io.kvorum.cli.config.CommandLine;
 import io.kvorum.cli.config.Notice;
 import io.kvorum.cli.config.ServerFlags;
-import io.kvorum.cli.ctl.DnsCache;
 import io.kvorum.cli.logging.LogConfig;
 import io.kvorum.cli.logging.LogFailure;
 import io.kvorum.cli.logging.LogSetup;

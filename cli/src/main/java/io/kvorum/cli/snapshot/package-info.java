@@ -1,4 +1,5 @@
-/// `kvorum snapshot`: saves, inspects, and restores backups without a running member.
+/// `kvorum snapshot`: saves, inspects and restores backups, with the flags of etcdctl and etcdutl.
+/// [SnapshotCommand] is the entry point.
 @NullMarked
 package io.kvorum.cli.snapshot;
 

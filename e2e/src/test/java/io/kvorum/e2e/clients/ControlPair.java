@@ -58,6 +58,8 @@ final class ControlPair implements AutoCloseable {
   private static final Pattern INDEX_COLUMNS =
       Pattern.compile("((?:true|false)" + GAP + "\\d+" + GAP + ")\\d+(" + GAP + ")\\d+");
 
+  private static final Pattern SERVER_ERROR = Pattern.compile("etcdserver: [^)\\n]*");
+
   private static final String FRAME = "\u00e2\u0094\u0080";
 
   private final Kind kind;
@@ -203,10 +205,17 @@ final class ControlPair implements AutoCloseable {
 
   private Printed comparable(Printed streams) {
     return switch (kind) {
-      case CLIENTS -> streams;
+      case CLIENTS ->
+          new Printed(streams.status(), streams.output(), serverError(streams.errors()));
       case SERVERS ->
           new Printed(streams.status(), withoutMeasurements(streams.output()), streams.errors());
     };
+  }
+
+  /// The two clients word their own errors differently, but both must pass on the server's.
+  private static String serverError(String errors) {
+    Matcher matcher = SERVER_ERROR.matcher(errors);
+    return matcher.find() ? matcher.group() : "";
   }
 
   private static String withoutMeasurements(String text) {

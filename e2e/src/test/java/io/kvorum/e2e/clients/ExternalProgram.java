@@ -64,7 +64,7 @@ record ExternalProgram(List<String> command, Path directory, Map<String, String>
             "--sun-misc-unsafe-memory-access=allow",
             "-cp",
             root.resolve("cli/target/dist/lib/kvorum.jar").toString(),
-            "io.kvorum.cli.ctl.Main"),
+            "io.kvorum.cli.ctl.Ctl"),
         directory,
         Map.of());
   }

@@ -165,7 +165,7 @@ class MirrorIT {
     String[] flags = {"--from=" + source.endpoint(), "--endpoints=" + copy.endpoint()};
 
     assertThat(MirrorProcess.start(directory, flags).refusal())
-        .contains("the key b is here already");
+        .contains("key \"b\" already exists on the destination");
     assertThat(keys(atCopy)).containsExactly("b");
 
     MirrorProcess replacing = MirrorProcess.start(directory, flags[0], flags[1], "--overwrite");
@@ -174,14 +174,14 @@ class MirrorIT {
 
     var _ = atCopy.kv().put("c", "3").join();
     assertThat(MirrorProcess.start(directory, flags).refusal())
-        .contains("the key c was written here after the mirror had ended");
+        .contains("key \"c\" was modified on the destination after the mirror stopped");
 
     // Without the progress, this is like a cluster that was restored from a snapshot of the source.
     var _ = atCopy.kv().delete("kvorum/mirror/").join();
     var _ = atSource.kv().put("d", "4").join();
     String restored = "--from-revision=" + replaced.sourceRevision();
     assertThat(MirrorProcess.start(directory, flags[0], flags[1], restored).refusal())
-        .contains("the key c is not here as it was at the source");
+        .contains("key \"c\" differs from the source at revision");
     var _ = atCopy.kv().delete("c").join();
     var _ = MirrorProcess.start(directory, flags[0], flags[1], restored).awaitFollowing().stop();
     assertThat(keys(atCopy)).containsExactly("a", "d");
@@ -286,7 +286,7 @@ class MirrorIT {
       var _ = mirror.awaitFollowing();
 
       restoreSource();
-      var _ = mirror.awaitLine("the source went back").awaitLine("equal at revision 2 ");
+      var _ = mirror.awaitLine("the source was rolled back").awaitLine("in sync at revision 2 ");
       try (Client client = Client.of(source.endpoint())) {
         var _ = client.kv().put("new", "2").join();
       }
@@ -320,7 +320,7 @@ class MirrorIT {
       toSource.heal();
 
       long deadlineNanos = System.nanoTime() + PATIENCE.toNanos();
-      while (mirror.lines().stream().filter(line -> line.startsWith("equal at ")).count() < 2) {
+      while (mirror.lines().stream().filter(line -> line.startsWith("in sync at ")).count() < 2) {
         assertThat(System.nanoTime()).as("%s", mirror.lines()).isLessThan(deadlineNanos);
         TimeUnit.MILLISECONDS.sleep(20);
       }
@@ -360,7 +360,7 @@ class MirrorIT {
 
       mirror.terminate();
 
-      assertThat(mirror.refusal()).contains("the key a differs");
+      assertThat(mirror.refusal()).contains("key \"a\" differs");
       assertThat(pairs(atCopy, 0)).isEqualTo(Map.of("a", "2 0"));
     }
   }
@@ -369,8 +369,7 @@ class MirrorIT {
   void mirrorOfItself_isRefused() throws Exception {
     String[] flags = {"--from=" + copy.endpoint(), "--endpoints=" + copy.endpoint()};
 
-    assertThat(MirrorProcess.start(directory, flags).refusal())
-        .contains("--from names this cluster");
+    assertThat(MirrorProcess.start(directory, flags).refusal()).contains("are the same cluster");
   }
 
   private static Set<String> keys(Client client) {

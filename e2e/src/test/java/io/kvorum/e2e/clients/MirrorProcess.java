@@ -48,7 +48,7 @@ final class MirrorProcess implements AutoCloseable {
 
   /// Waits until all keys have been compared, so that the mirror follows the source.
   MirrorProcess awaitFollowing() throws InterruptedException {
-    return awaitLine("equal at revision ");
+    return awaitLine("in sync at revision ");
   }
 
   MirrorProcess awaitLine(String prefix) throws InterruptedException {

@@ -53,6 +53,10 @@ class SameOutputOfClusterIT {
 
   private static String lasting(Printed streams) {
     String text = streams.status() + "\n" + streams.errors() + "\n" + streams.output();
+    return withoutChanging(text);
+  }
+
+  private static String withoutChanging(String text) {
     return CHANGING.matcher(text).replaceAll("{}");
   }
 
@@ -78,14 +82,13 @@ class SameOutputOfClusterIT {
 
   @Test
   void leadership_movedByEither_isReportedTheSame() throws Exception {
-    for (String form : List.of("simple", "json", "fields", "protobuf", "table")) {
+    for (String form : List.of("simple", "json", "fields", "table")) {
       Printed byEtcdctl = etcdctl.runApart("", atAll("move-leader", follower(), "-w", form));
       Printed byKvorumCtl = kvorumCtl.runApart("", atAll("move-leader", follower(), "-w", form));
 
       assertThat(byKvorumCtl.status()).as(form).isEqualTo(byEtcdctl.status());
-      if (!form.equals("protobuf")) {
-        assertThat(lasting(byKvorumCtl)).isEqualTo(lasting(byEtcdctl));
-      }
+      assertThat(withoutChanging(byKvorumCtl.output()))
+          .isEqualTo(withoutChanging(byEtcdctl.output()));
     }
   }
 

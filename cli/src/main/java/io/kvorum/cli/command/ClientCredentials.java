@@ -1,0 +1,39 @@
+package io.kvorum.cli.command;
+
+import io.kvorum.client.Client;
+import java.io.Console;
+import java.util.Optional;
+
+/// How a client authenticates. Like etcdctl, it sends credentials over plaintext connections, too.
+public interface ClientCredentials {
+  Client.Builder applyTo(Client.Builder builder);
+
+  /// Resolves a user option and a password option, prompting if neither holds the password.
+  ///
+  /// @param user `name`, `name:password`, or empty for anonymous access
+  static ClientCredentials of(String user, String password, String prompt) {
+    if (user.isEmpty()) {
+      return builder -> builder;
+    }
+    String[] parts = password.isEmpty() ? user.split(":", 2) : new String[] {user, password};
+    String secret = parts.length == 2 ? parts[1] : readPassword(prompt, ExitCode.ERROR);
+    return builder -> builder.credentials(parts[0], secret).sendSecretsUnencrypted();
+  }
+
+  static ClientCredentials ofToken(String token) {
+    return builder -> builder.token(token).sendSecretsUnencrypted();
+  }
+
+  /// Reads a password from the terminal without echoing it.
+  ///
+  /// @param exitCode the exit code if there is no terminal
+  static String readPassword(String prompt, int exitCode) {
+    return Optional.ofNullable(System.console())
+        .filter(Console::isTerminal)
+        .map(console -> console.readPassword("%s", prompt))
+        .map(String::new)
+        .orElseThrow(
+            () ->
+                new CommandException(exitCode, "cannot prompt for a password without a terminal"));
+  }
+}

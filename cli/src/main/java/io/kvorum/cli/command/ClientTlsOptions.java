@@ -1,0 +1,49 @@
+package io.kvorum.cli.command;
+
+import io.kvorum.client.Client;
+import io.kvorum.client.Endpoint;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// The TLS settings for connections to one cluster.
+///
+/// @param required whether endpoints without a scheme use TLS even if no file is given
+public record ClientTlsOptions(
+    @Nullable Path caFile, @Nullable Path certFile, @Nullable Path keyFile, boolean required) {
+  public ClientTlsOptions {
+    if ((certFile == null) != (keyFile == null)) {
+      throw CommandException.badArguments(
+          "a client certificate and its key must be given together");
+    }
+    requireExists(caFile);
+    requireExists(certFile);
+    requireExists(keyFile);
+  }
+
+  private static void requireExists(@Nullable Path file) {
+    if (file != null && (!Files.exists(file) || Files.isDirectory(file))) {
+      throw CommandException.badArguments("no such file: '" + file + "'");
+    }
+  }
+
+  /// Returns a client builder for `endpoints` with these settings applied.
+  public Client.Builder clientBuilder(List<String> endpoints) {
+    Client.Builder builder =
+        Client.builder(endpoints.stream().map(this::url).toArray(String[]::new));
+    if (caFile != null) {
+      builder.trustedAuthorities(caFile);
+    }
+    if (certFile != null && keyFile != null) {
+      builder.certificate(certFile, keyFile);
+    }
+    return builder;
+  }
+
+  String url(String endpoint) {
+    return required || caFile != null || certFile != null
+        ? Endpoint.preferringTls(endpoint)
+        : endpoint;
+  }
+}

@@ -1,0 +1,167 @@
+package io.kvorum.cli.command;
+
+import static io.kvorum.cli.command.Rpcs.await;
+
+import com.google.protobuf.Message;
+import io.kvorum.cli.output.OutputFormat;
+import io.kvorum.cli.output.Printer;
+import io.kvorum.client.Client;
+import io.kvorum.client.SrvRecord;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import javax.naming.NamingException;
+import org.jspecify.annotations.Nullable;
+
+/// Gives a command its streams, its printer and its clients, and closes the clients afterward.
+///
+/// Not thread-safe: create clients on the thread that runs the command.
+public final class CommandContext implements AutoCloseable {
+  private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(5);
+
+  /// Effectively infinite, yet small enough to convert to nanoseconds.
+  private static final Duration NO_TIMEOUT = Duration.ofDays(36_500);
+
+  private final Host host;
+  private final GlobalOptions options = new GlobalOptions();
+  private final List<Client> clients = new ArrayList<>();
+
+  /// Cached so that the user is prompted for a password at most once.
+  private @Nullable ClientCredentials credentials;
+
+  CommandContext(Host host) {
+    this.host = host;
+  }
+
+  public Host host() {
+    return host;
+  }
+
+  GlobalOptions options() {
+    return options;
+  }
+
+  public OutputFormat format() {
+    return options.format;
+  }
+
+  public Printer printer() {
+    return options.format.printer(host.out(), host.err(), options.hex);
+  }
+
+  /// Waits for a response and prints it in the selected format.
+  public void print(CompletableFuture<? extends Message> response) {
+    printer().print(await(response));
+  }
+
+  /// Waits for a response and prints it, or `summary` if the format is `simple`.
+  public void print(CompletableFuture<? extends Message> response, String summary) {
+    printer().print(await(response), summary);
+  }
+
+  /// Prints a line to stdout, regardless of the format.
+  public void println(String line) {
+    host.out().println(line);
+  }
+
+  /// Prints a line to stderr, after any buffered output.
+  public void warn(String line) {
+    host.out().flush();
+    host.err().println(line);
+  }
+
+  /// The endpoints from `--discovery-srv`, or else from `--endpoints`.
+  public List<String> endpoints() {
+    List<String> usable = new ArrayList<>();
+    for (String endpoint : discover()) {
+      if (options.insecureDiscovery || endpoint.startsWith("https://")) {
+        usable.add(endpoint);
+      } else {
+        warn("Ignoring insecure discovered endpoint " + endpoint);
+      }
+    }
+    return usable.isEmpty() ? options.endpoints.stream().map(String::strip).toList() : usable;
+  }
+
+  private List<String> discover() {
+    if (options.discoveryDomain.isEmpty()) {
+      return List.of();
+    }
+    String suffix = options.discoverySuffix.isEmpty() ? "" : "-" + options.discoverySuffix;
+    List<String> found = new ArrayList<>();
+    List<String> errors = new ArrayList<>();
+    for (String scheme : List.of("https", "http")) {
+      String service = scheme.equals("https") ? "_etcd-client-ssl" : "_etcd-client";
+      String name = service + suffix + "._tcp." + options.discoveryDomain;
+      try {
+        SrvRecord.lookUp(name)
+            .forEach(srv -> found.add(scheme + "://" + srv.host() + ":" + srv.port()));
+      } catch (NamingException e) {
+        errors.add(name + ": " + e.getMessage());
+      }
+    }
+    if (found.isEmpty()) {
+      throw new CommandException("SRV discovery failed: " + String.join("; ", errors));
+    }
+    return found;
+  }
+
+  /// A client for the cluster, subject to `--command-timeout`.
+  public Client client() {
+    return connect(clientBuilder(endpoints()), Integer.MAX_VALUE);
+  }
+
+  /// A client for one member, subject to `--command-timeout`.
+  public Client client(String endpoint) {
+    return connect(clientBuilder(List.of(endpoint)), Integer.MAX_VALUE);
+  }
+
+  /// A client for the cluster whose calls never time out.
+  public Client clientWithoutTimeout() {
+    return connect(clientBuilder(endpoints()), NO_TIMEOUT, Integer.MAX_VALUE);
+  }
+
+  /// A client for the cluster whose calls time out only if `--command-timeout` is set explicitly.
+  public Client clientWithoutDefaultTimeout() {
+    return options.commandTimeout == null ? clientWithoutTimeout() : client();
+  }
+
+  /// A client builder with the global TLS and authentication options applied.
+  public Client.Builder clientBuilder(List<String> endpoints) {
+    Client.Builder builder = options.clientBuilder(endpoints);
+    if (credentials == null) {
+      credentials = options.credentials();
+    }
+    return credentials.applyTo(builder);
+  }
+
+  /// Builds a client that is subject to `--command-timeout`.
+  ///
+  /// @param maxResponseBytes applies unless `--max-recv-bytes` overrides it
+  public Client connect(Client.Builder builder, int maxResponseBytes) {
+    return connect(
+        builder,
+        Objects.requireNonNullElse(options.commandTimeout, DEFAULT_TIMEOUT),
+        maxResponseBytes);
+  }
+
+  private Client connect(Client.Builder builder, Duration timeout, int maxResponseBytes) {
+    int limit = options.maxResponseBytes > 0 ? options.maxResponseBytes : maxResponseBytes;
+    try {
+      Client client =
+          host.transport().apply(builder).callTimeout(timeout).maxAnswerBytes(limit).build();
+      clients.add(client);
+      return client;
+    } catch (IllegalArgumentException e) {
+      throw CommandException.badArguments(String.valueOf(e.getMessage()));
+    }
+  }
+
+  @Override
+  public void close() {
+    clients.forEach(Client::close);
+    host.out().flush();
+  }
+}

@@ -1,0 +1,80 @@
+package io.kvorum.cli.command;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.netty.channel.EventLoopGroup;
+import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.nio.NioIoHandler;
+import io.netty.channel.socket.nio.NioSocketChannel;
+import java.io.BufferedOutputStream;
+import java.io.PrintStream;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import java.util.logging.LogManager;
+
+/// Runs a command tree on this process's streams, environment and signals.
+public final class CommandMain {
+  private static final long EVENT_LOOP_SHUTDOWN_MILLIS = 100;
+
+  private CommandMain() {}
+
+  /// Runs the command that the process's arguments select, and exits the JVM.
+  public static void runAndExit(CommandTree tree, String[] arguments) {
+    configureJvm();
+    SignalTrap signals = new SignalTrap();
+    int exitCode = ExitCode.ERROR;
+    try {
+      exitCode = run(tree, SurrogateEscape.processArguments(arguments), signals::install);
+    } finally {
+      signals.release(exitCode);
+    }
+    System.exit(exitCode);
+  }
+
+  /// Runs one command without trapping signals, and returns its exit code.
+  public static int run(CommandTree tree, List<String> arguments) {
+    return run(tree, arguments, CompletableFuture::new);
+  }
+
+  private static int run(
+      CommandTree tree, List<String> arguments, Supplier<CompletableFuture<Void>> trapSignals) {
+    EventLoopGroup eventLoop = new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
+    Host host =
+        new Host(
+            System.in,
+            new PrintStream(new BufferedOutputStream(System.out), false, UTF_8),
+            new PrintStream(System.err, true, UTF_8),
+            System.getenv(),
+            trapSignals,
+            client -> client.eventLoops(eventLoop, NioSocketChannel.class));
+    try {
+      return CommandRunner.run(tree, host, arguments);
+    } finally {
+      // On exit, the JVM waits up to 300 ms for threads that are blocked in native code.
+      eventLoop
+          .shutdownGracefully(0, EVENT_LOOP_SHUTDOWN_MILLIS, TimeUnit.MILLISECONDS)
+          .awaitUninterruptibly(EVENT_LOOP_SHUTDOWN_MILLIS);
+    }
+  }
+
+  /// Silences the libraries, and turns off features that take longer to initialize than most
+  /// commands take to run.
+  public static void configureJvm() {
+    DnsCache.disable();
+    System.setProperty("slf4j.provider", "org.slf4j.helpers.NOP_FallbackServiceProvider");
+    System.setProperty("slf4j.internal.verbosity", "ERROR");
+    System.setProperty("io.netty.jfr.enabled", "false");
+    System.setProperty("io.netty.transport.noNative", "true");
+    LogManager.getLogManager().reset(); // gRPC logs a stack trace for an unresolvable host
+    Thread.setDefaultUncaughtExceptionHandler(
+        (_, error) -> {
+          // A call that is canceled on exit may find its event loop already terminated.
+          if (!(error instanceof RejectedExecutionException)) {
+            error.printStackTrace();
+          }
+        });
+  }
+}

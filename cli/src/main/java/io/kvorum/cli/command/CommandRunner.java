@@ -1,0 +1,165 @@
+package io.kvorum.cli.command;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.google.protobuf.ByteString;
+import io.kvorum.cli.config.GoDuration;
+import io.kvorum.cli.output.UnsupportedFormatException;
+import io.kvorum.client.ClientException;
+import io.kvorum.invariant.ErrorMessages;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import picocli.CommandLine;
+import picocli.CommandLine.MissingParameterException;
+import picocli.CommandLine.Model.ArgSpec;
+import picocli.CommandLine.Model.OptionSpec;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.ParseResult;
+import picocli.CommandLine.ScopeType;
+import picocli.CommandLine.TypeConversionException;
+import picocli.CommandLine.UnmatchedArgumentException;
+
+/// Runs a picocli command tree with etcdctl's conventions for syntax, environment variables and
+/// exit codes.
+public final class CommandRunner {
+  private final CommandContext context;
+
+  private CommandRunner(CommandContext context) {
+    this.context = context;
+  }
+
+  /// Runs the command that `arguments` select, and returns its exit code.
+  public static int run(CommandTree tree, Host host, List<String> arguments) {
+    try (CommandContext context = new CommandContext(host)) {
+      return new CommandRunner(context).run(tree.create(context), arguments);
+    }
+  }
+
+  private int run(CommandLine commandLine, List<String> arguments) {
+    commandLine.addMixin("global", context.options());
+    return configureSyntax(commandLine)
+        .setOut(new PrintWriter(context.host().out(), true, UTF_8))
+        .setErr(new PrintWriter(context.host().err(), true, UTF_8))
+        .setDefaultValueProvider(
+            option -> variable(option).map(context.host().environment()::get).orElse(null))
+        .setExecutionStrategy(this::execute)
+        .setParameterExceptionHandler((error, _) -> reportUsageError(error))
+        .setExecutionExceptionHandler((error, command, _) -> reportFailure(error, command))
+        .execute(arguments.toArray(String[]::new));
+  }
+
+  /// Populates `command` from a line of input, such as an operation in a transaction.
+  ///
+  /// @throws ParameterException if the arguments are invalid
+  public static <T> T parse(T command, List<String> arguments) {
+    configureSyntax(new CommandLine(command)).parseArgs(arguments.toArray(String[]::new));
+    return command;
+  }
+
+  private static CommandLine configureSyntax(CommandLine commandLine) {
+    return commandLine
+        .registerConverter(ByteString.class, SurrogateEscape::encode)
+        .registerConverter(Duration.class, CommandRunner::parseDuration)
+        .registerConverter(boolean.class, CommandRunner::parseBoolean)
+        .setAbbreviatedSubcommandsAllowed(true)
+        .setCaseInsensitiveEnumValuesAllowed(true)
+        .setOverwrittenOptionsAllowed(true)
+        // Keys, values and passwords are data, even if they look like "@file", "${x}" or "get".
+        .setExpandAtFiles(false)
+        .setInterpolateVariables(false)
+        .setAllowOptionsAsOptionParameters(true)
+        .setAllowSubcommandsAsOptionParameters(true);
+  }
+
+  private static Duration parseDuration(String text) {
+    return GoDuration.parse(text)
+        .orElseThrow(
+            () ->
+                new TypeConversionException(
+                    "'" + text + "' is not a duration such as 500ms or 1m30s"));
+  }
+
+  private static boolean parseBoolean(String text) {
+    return switch (text.toLowerCase(Locale.ROOT)) {
+      case "true", "t", "1" -> true;
+      case "false", "f", "0" -> false;
+      default -> throw new TypeConversionException("'" + text + "' is not a boolean");
+    };
+  }
+
+  /// The name of the environment variable for `argument`, if it is a global option and the variable
+  /// is set.
+  private Optional<String> variable(ArgSpec argument) {
+    if (!(argument instanceof OptionSpec option)
+        || option.scopeType() != ScopeType.INHERIT
+        || option.hidden()
+        || option.usageHelp()) {
+      return Optional.empty();
+    }
+    String name = option.longestName().substring(2).toUpperCase(Locale.ROOT).replace('-', '_');
+    return Optional.of("ETCDCTL_" + name)
+        .filter(variable -> !context.host().environment().getOrDefault(variable, "").isEmpty());
+  }
+
+  private int execute(ParseResult parsed) {
+    for (ParseResult level = parsed; level != null; level = level.subcommand()) {
+      for (OptionSpec option : level.matchedOptions()) {
+        Optional<String> variable = variable(option);
+        if (variable.isPresent()) {
+          return report(
+              ExitCode.ERROR,
+              "both " + option.longestName() + " and " + variable.get() + " are set");
+        }
+      }
+    }
+    return new CommandLine.RunLast().execute(parsed);
+  }
+
+  private int reportUsageError(ParameterException error) {
+    String command = error.getCommandLine().getCommandSpec().qualifiedName();
+    return report(
+        exitCode(error), "%s%nRun '%s --help' for usage.".formatted(error.getMessage(), command));
+  }
+
+  /// Like etcdctl, distinguishes a wrong argument or ID from an unknown command or a malformed
+  /// option.
+  private static int exitCode(ParameterException error) {
+    ArgSpec argument = error.getArgSpec();
+    if (argument != null && argument.isOption() && argument.type().isEnum()) {
+      return ExitCode.UNSUPPORTED;
+    }
+    boolean wrongArgument =
+        switch (error) {
+          case MissingParameterException missing ->
+              missing.getMissing().stream().anyMatch(ArgSpec::required);
+          case UnmatchedArgumentException unmatched ->
+              !unmatched.isUnknownOption() && error.getCommandLine().getSubcommands().isEmpty();
+          default ->
+              argument != null && (argument.isPositional() || argument.converters().length > 0);
+        };
+    return wrongArgument ? ExitCode.BAD_ARGUMENTS : ExitCode.ERROR;
+  }
+
+  private int reportFailure(Exception error, CommandLine command) throws Exception {
+    int defaultCode = command.getCommandSpec().exitCodeOnExecutionException();
+    String message = String.valueOf(error.getMessage());
+    return switch (error) {
+      case CommandException failure -> report(failure.exitCode(), message);
+      case UnsupportedFormatException _ -> report(ExitCode.UNSUPPORTED, message);
+      case ClientException _ when message.startsWith("etcdserver: authentication failed") ->
+          report(ExitCode.BAD_CONNECTION, message);
+      case ClientException failure -> report(defaultCode, Rpcs.describe(failure));
+      case IOException _ -> report(defaultCode, ErrorMessages.of(error));
+      default -> throw error;
+    };
+  }
+
+  private int report(int exitCode, String message) {
+    context.warn("Error: " + message);
+    return exitCode;
+  }
+}

@@ -1,0 +1,22 @@
+package io.kvorum.cli.command;
+
+import io.kvorum.client.Client;
+import java.io.InputStream;
+import java.io.PrintStream;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
+
+/// Everything a command uses from its process. Tests substitute in-memory equivalents.
+///
+/// @param out buffered: a long-running command must flush it
+/// @param trapSignals traps SIGINT and SIGTERM, and returns a future that completes on either
+/// @param transport configures the network transport of each client
+public record Host(
+    InputStream in,
+    PrintStream out,
+    PrintStream err,
+    Map<String, String> environment,
+    Supplier<CompletableFuture<Void>> trapSignals,
+    UnaryOperator<Client.Builder> transport) {}

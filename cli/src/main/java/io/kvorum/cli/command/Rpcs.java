@@ -1,0 +1,32 @@
+package io.kvorum.cli.command;
+
+import io.grpc.Status;
+import io.kvorum.client.ClientException;
+import io.kvorum.invariant.ErrorMessages;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+
+/// Blocking calls on top of the asynchronous client.
+public final class Rpcs {
+  private Rpcs() {}
+
+  /// Waits for a response.
+  ///
+  /// @throws ClientException if the call failed
+  public static <T> T await(CompletableFuture<T> response) {
+    try {
+      return response.join();
+    } catch (CompletionException e) {
+      throw e.getCause() instanceof RuntimeException cause ? cause : e;
+    }
+  }
+
+  /// Describes a failed call in one line. Errors from the server are passed through unchanged.
+  public static String describe(ClientException error) {
+    String message = String.valueOf(error.getMessage());
+    if (error.code() == Status.Code.DEADLINE_EXCEEDED && !message.startsWith("etcdserver: ")) {
+      return "request timed out (see --command-timeout)";
+    }
+    return ErrorMessages.of(error);
+  }
+}

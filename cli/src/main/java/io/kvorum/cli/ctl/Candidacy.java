@@ -1,0 +1,66 @@
+package io.kvorum.cli.ctl;
+
+import static io.kvorum.cli.command.Rpcs.await;
+
+import com.google.protobuf.ByteString;
+import io.kvorum.cli.command.CommandContext;
+import io.kvorum.cli.command.CommandException;
+import io.kvorum.client.Client;
+import io.kvorum.client.Get;
+import io.kvorum.client.KeyRange;
+import io.kvorum.client.coordination.Hold;
+import io.kvorum.client.coordination.LostException;
+import io.kvorum.client.coordination.Session;
+import io.kvorum.proto.etcd.RangeResponse;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+
+/// A won lock or election. The two share one protocol: the oldest key under the name wins.
+///
+/// @param key the winning key, read after it won
+/// @param interrupted completes on SIGINT or SIGTERM
+record Candidacy(
+    CommandContext context, Hold handle, RangeResponse key, CompletableFuture<Void> interrupted) {
+  static final Duration DEFAULT_TTL = Duration.ofSeconds(60);
+
+  /// Opens a session, waits until it wins `name`, runs `action`, and releases the session.
+  static void run(
+      CommandContext context,
+      ByteString name,
+      ByteString value,
+      Duration ttl,
+      Consumer<Candidacy> action) {
+    Client client = context.clientWithoutTimeout();
+    try (Session session = await(Session.open(client, ttl))) {
+      CompletableFuture<Void> interrupted = context.host().trapSignals().get();
+      CompletableFuture<Hold> won = session.campaign(name, value);
+      await(CompletableFuture.anyOf(interrupted, won));
+      if (interrupted.isDone()) {
+        throw new CommandException("interrupted while waiting");
+      }
+      Hold handle = await(won);
+      RangeResponse key = await(client.kv().get(Get.of(KeyRange.key(handle.key()))));
+      action.accept(new Candidacy(context, handle, key, interrupted));
+    } catch (LostException _) {
+      throw sessionExpired();
+    }
+  }
+
+  /// Prints the key and holds it until the process is interrupted.
+  void hold() {
+    if (key.getKvsCount() == 0) {
+      throw sessionExpired();
+    }
+    context.printer().print(key);
+    context.host().out().flush();
+    await(CompletableFuture.anyOf(interrupted, handle.lost()));
+    if (!interrupted.isDone()) {
+      throw sessionExpired();
+    }
+  }
+
+  private static CommandException sessionExpired() {
+    return new CommandException("session expired");
+  }
+}

@@ -1,0 +1,33 @@
+package io.kvorum.cli.ctl;
+
+import com.google.protobuf.ByteString;
+import io.kvorum.cli.command.CommandException;
+import io.kvorum.client.KeyRange;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/// The options that widen a `<key>` argument to a range.
+final class KeyRangeOptions {
+  @Option(names = "--prefix", description = "Select all keys that start with <key>.")
+  private boolean prefix;
+
+  @Option(names = "--from-key", description = "Select all keys greater than or equal to <key>.")
+  private boolean fromKey;
+
+  KeyRange toRange(ByteString key, @Nullable ByteString end) {
+    if ((prefix && fromKey) || (end != null && (prefix || fromKey))) {
+      throw CommandException.badArguments(
+          "<range_end>, --prefix and --from-key are mutually exclusive");
+    }
+    if (end != null) {
+      return KeyRange.between(key, end);
+    }
+    if (prefix) {
+      return KeyRange.prefix(key);
+    }
+    if (fromKey) {
+      return key.isEmpty() ? KeyRange.all() : KeyRange.from(key);
+    }
+    return KeyRange.key(key);
+  }
+}

@@ -1,0 +1,126 @@
+package io.kvorum.cli.ctl;
+
+import static io.kvorum.cli.command.Rpcs.await;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.stream.Collectors.joining;
+
+import io.kvorum.cli.command.ClientCredentials;
+import io.kvorum.cli.command.CommandContext;
+import io.kvorum.cli.command.CommandException;
+import io.kvorum.cli.command.ExitCode;
+import io.kvorum.client.Auth;
+import io.kvorum.proto.etcd.AuthUserGetResponse;
+import java.util.Scanner;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+@Command(name = "user", description = "Manage users.")
+record UserCommand(CommandContext context) {
+  @Command(description = "Add a user.")
+  void add(
+      @Parameters(paramLabel = "<name[:password]>") String user,
+      @Option(
+              names = "--new-user-password",
+              paramLabel = "<password>",
+              description = "The new user's password.")
+          @Nullable String password,
+      @Option(names = "--no-password", description = "Allow only certificate authentication.")
+          boolean noPassword,
+      @Mixin PasswordInput input) {
+    if (noPassword) {
+      context.print(auth().addUserWithoutPassword(user), "User " + user + " created");
+      return;
+    }
+    String[] parts =
+        password == null || password.isEmpty() ? user.split(":", 2) : new String[] {user, password};
+    String name = parts[0];
+    if (name.isEmpty()) {
+      throw CommandException.badArguments("the user name must not be empty");
+    }
+    String secret = parts.length == 2 ? parts[1] : input.read(context, name);
+    context.print(auth().addUser(name, secret), "User " + name + " created");
+  }
+
+  @Command(description = "Delete a user.")
+  void delete(@Parameters(paramLabel = "<name>") String name) {
+    context.print(auth().deleteUser(name), "User " + name + " deleted");
+  }
+
+  @Command(description = "Show a user's roles.")
+  void get(
+      @Parameters(paramLabel = "<name>") String name,
+      @Option(names = "--detail", description = "Also show each role's permissions.")
+          boolean detail) {
+    Auth auth = auth();
+    AuthUserGetResponse user = await(auth.user(name));
+    if (!detail) {
+      String roles = user.getRolesList().stream().map(role -> " " + role).collect(joining());
+      context.printer().print(user, "User: " + name + "\nRoles:" + roles);
+      return;
+    }
+    context.println("User: " + name);
+    for (String role : user.getRolesList()) {
+      context.println("");
+      context.print(auth.role(role), "Role " + role);
+    }
+  }
+
+  @Command(description = "List all users.")
+  void list() {
+    context.print(auth().users());
+  }
+
+  @Command(name = "passwd", description = "Change a user's password.")
+  void changePassword(@Parameters(paramLabel = "<name>") String name, @Mixin PasswordInput input) {
+    context.print(auth().changePassword(name, input.read(context, name)), "Password updated");
+  }
+
+  @Command(name = "grant-role", description = "Grant a role to a user.")
+  void grantRole(
+      @Parameters(paramLabel = "<name>") String name,
+      @Parameters(paramLabel = "<role>") String role) {
+    context.print(auth().grantRole(name, role), "Role " + role + " is granted to user " + name);
+  }
+
+  @Command(name = "revoke-role", description = "Revoke a role from a user.")
+  void revokeRole(
+      @Parameters(paramLabel = "<name>") String name,
+      @Parameters(paramLabel = "<role>") String role) {
+    context.print(auth().revokeRole(name, role), "Role " + role + " is revoked from user " + name);
+  }
+
+  private Auth auth() {
+    return context.client().auth();
+  }
+
+  /// Reads a new password from the terminal or from stdin.
+  static final class PasswordInput {
+    @Option(
+        names = "--interactive",
+        fallbackValue = "true",
+        description = "Prompt for the password (default). If false, read it from stdin.")
+    private boolean interactive = true;
+
+    String read(CommandContext context, String user) {
+      if (!interactive) {
+        Scanner stdin = new Scanner(context.host().in(), UTF_8);
+        return stdin.hasNext() ? stdin.next() : "";
+      }
+      String password = prompt("Password for " + user + ": ");
+      if (password.isEmpty()) {
+        throw CommandException.badArguments("the password must not be empty");
+      }
+      if (!password.equals(prompt("Confirm the password: "))) {
+        throw CommandException.badArguments("the passwords do not match");
+      }
+      return password;
+    }
+
+    private static String prompt(String text) {
+      return ClientCredentials.readPassword(text, ExitCode.BAD_ARGUMENTS);
+    }
+  }
+}

@@ -1,0 +1,82 @@
+package io.kvorum.cli.ctl;
+
+import com.google.protobuf.ByteString;
+import io.kvorum.cli.command.CommandException;
+import io.kvorum.cli.command.SurrogateEscape;
+import io.kvorum.client.KeyRange;
+import io.kvorum.client.WatchSpec;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/// The arguments of one watch, from the command line or from a line of interactive input.
+final class WatchOptions {
+  static final String KEY_VARIABLE = "ETCDCTL_WATCH_KEY";
+  private static final String RANGE_END_VARIABLE = "ETCDCTL_WATCH_RANGE_END";
+
+  @Parameters(hidden = true)
+  private List<String> positionals = new ArrayList<>();
+
+  @Option(names = "--prefix", description = "Watch all keys that start with <key>.")
+  private boolean prefix;
+
+  @Option(names = "--rev", description = "Start at this revision.")
+  private long revision;
+
+  @Option(names = "--prev-kv", description = "Also print the previous key-value.")
+  private boolean prevKv;
+
+  @Option(names = "--progress-notify", description = "Report progress while there are no events.")
+  private boolean progressNotify;
+
+  /// What to watch, and the command to run for each event, which may be empty.
+  record Subscription(WatchSpec spec, List<String> command) {}
+
+  /// @param arguments the unparsed arguments, because picocli does not report where `--` was
+  Subscription resolve(List<String> arguments, Map<String, String> environment) {
+    int separator = arguments.indexOf("--");
+    List<String> command =
+        separator < 0 ? List.of() : arguments.subList(separator + 1, arguments.size());
+    if (separator >= 0 && command.isEmpty()) {
+      throw CommandException.badArguments("expected a command after --");
+    }
+    List<String> keys = positionals.subList(0, Math.max(0, positionals.size() - command.size()));
+    WatchSpec spec = WatchSpec.of(range(orFromEnvironment(keys, environment)));
+    if (revision > 0) {
+      spec = spec.from(revision);
+    }
+    if (prevKv) {
+      spec = spec.withPrevious();
+    }
+    return new Subscription(progressNotify ? spec.withProgress() : spec, command);
+  }
+
+  private static List<String> orFromEnvironment(
+      List<String> keys, Map<String, String> environment) {
+    String key = environment.getOrDefault(KEY_VARIABLE, "");
+    String end = environment.getOrDefault(RANGE_END_VARIABLE, "");
+    if (key.isEmpty() && end.isEmpty()) {
+      return keys;
+    }
+    if (key.isEmpty()) {
+      throw CommandException.badArguments(RANGE_END_VARIABLE + " requires " + KEY_VARIABLE);
+    }
+    if (!keys.isEmpty()) {
+      throw CommandException.badArguments("both <key> and " + KEY_VARIABLE + " are set");
+    }
+    return end.isEmpty() ? List.of(key) : List.of(key, end);
+  }
+
+  private KeyRange range(List<String> keys) {
+    if (keys.isEmpty() || keys.size() > (prefix ? 1 : 2)) {
+      throw CommandException.badArguments("expected <key> [<range_end>], or --prefix <key>");
+    }
+    ByteString key = SurrogateEscape.encode(keys.getFirst());
+    if (keys.size() == 2) {
+      return KeyRange.between(key, SurrogateEscape.encode(keys.getLast()));
+    }
+    return prefix ? KeyRange.prefix(key) : KeyRange.key(key);
+  }
+}

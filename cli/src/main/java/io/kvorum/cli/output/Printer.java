@@ -1,0 +1,29 @@
+package io.kvorum.cli.output;
+
+import com.google.protobuf.Message;
+import io.kvorum.proto.etcd.LeaseTimeToLiveResponse;
+import io.kvorum.proto.etcd.RangeResponse;
+
+/// Prints results in one [OutputFormat]. Every method throws [UnsupportedFormatException] if the
+/// format has no representation for its argument.
+public interface Printer {
+  void print(Message response);
+
+  void print(Report report);
+
+  /// Prints a response that needs its request to make sense to a person. The `simple` format prints
+  /// `summary` instead of the response.
+  default void print(Message response, String summary) {
+    print(response);
+  }
+
+  /// Prints the response to a request that asked for the lease's keys.
+  default void printWithKeys(LeaseTimeToLiveResponse response) {
+    print(response);
+  }
+
+  /// Prints only the values of a range.
+  default void printValues(RangeResponse response) {
+    throw new UnsupportedFormatException();
+  }
+}

@@ -1,0 +1,201 @@
+package io.kvorum.cli.output;
+
+import static com.google.protobuf.ByteString.copyFromUtf8;
+import static io.kvorum.cli.output.Formatting.leaseId;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Message;
+import io.kvorum.cli.output.Report.EndpointHealth;
+import io.kvorum.cli.output.Report.HealthReport;
+import io.kvorum.client.KeyRange;
+import io.kvorum.proto.auth.Permission;
+import io.kvorum.proto.etcd.AlarmMember;
+import io.kvorum.proto.etcd.AlarmResponse;
+import io.kvorum.proto.etcd.AuthRoleGetResponse;
+import io.kvorum.proto.etcd.AuthRoleListResponse;
+import io.kvorum.proto.etcd.AuthStatusResponse;
+import io.kvorum.proto.etcd.AuthUserListResponse;
+import io.kvorum.proto.etcd.DeleteRangeResponse;
+import io.kvorum.proto.etcd.LeaseGrantResponse;
+import io.kvorum.proto.etcd.LeaseKeepAliveResponse;
+import io.kvorum.proto.etcd.LeaseLeasesResponse;
+import io.kvorum.proto.etcd.LeaseTimeToLiveResponse;
+import io.kvorum.proto.etcd.MemberListResponse;
+import io.kvorum.proto.etcd.PutResponse;
+import io.kvorum.proto.etcd.RangeResponse;
+import io.kvorum.proto.etcd.ResponseOp;
+import io.kvorum.proto.etcd.TxnResponse;
+import io.kvorum.proto.etcd.WatchResponse;
+import io.kvorum.proto.mvcc.Event;
+import io.kvorum.proto.mvcc.KeyValue;
+import java.io.PrintStream;
+import java.util.HexFormat;
+
+/// Prints plain lines for people and shell scripts. Keys and values are written as raw bytes.
+///
+/// @param hex whether keys and values are escaped instead, as in `\x66\x6f\x6f`
+record SimplePrinter(PrintStream out, PrintStream err, boolean hex) implements Printer {
+  @Override
+  public void print(Message response) {
+    switch (response) {
+      case PutResponse put -> {
+        line("OK");
+        if (put.hasPrevKv()) {
+          keyValue(put.getPrevKv());
+        }
+      }
+      case RangeResponse range -> range.getKvsList().forEach(this::keyValue);
+      case DeleteRangeResponse delete -> {
+        line(delete.getDeleted());
+        delete.getPrevKvsList().forEach(this::keyValue);
+      }
+      case TxnResponse txn -> {
+        line(txn.getSucceeded() ? "SUCCESS" : "FAILURE");
+        txn.getResponsesList().forEach(this::operation);
+      }
+      case WatchResponse watch -> watch.getEventsList().forEach(this::event);
+      case LeaseGrantResponse grant ->
+          line("lease ", leaseId(grant.getID()), " granted with TTL(", grant.getTTL(), "s)");
+      case LeaseKeepAliveResponse renewal ->
+          line("lease ", leaseId(renewal.getID()), " keepalived with TTL(", renewal.getTTL(), ")");
+      case LeaseTimeToLiveResponse lease -> timeToLive(lease, ByteString.EMPTY);
+      case LeaseLeasesResponse leases -> {
+        line("found ", leases.getLeasesCount(), " leases");
+        leases.getLeasesList().forEach(lease -> line(leaseId(lease.getID())));
+      }
+      case MemberListResponse members -> rows(Table.of(members));
+      case AlarmResponse alarms -> alarms.getAlarmsList().forEach(this::alarm);
+      case AuthStatusResponse auth -> {
+        line("Authentication Status: ", auth.getEnabled());
+        line("AuthRevision: ", auth.getAuthRevision());
+      }
+      case AuthUserListResponse users -> users.getUsersList().forEach(this::line);
+      case AuthRoleListResponse roles -> roles.getRolesList().forEach(this::line);
+      default -> throw new UnsupportedFormatException();
+    }
+  }
+
+  @Override
+  public void print(Message response, String summary) {
+    line(summary);
+    if (response instanceof AuthRoleGetResponse role) {
+      line("KV Read:");
+      permissions(role, Permission.Type.READ);
+      line("KV Write:");
+      permissions(role, Permission.Type.WRITE);
+    }
+  }
+
+  @Override
+  public void print(Report report) {
+    if (report instanceof HealthReport(var endpoints)) {
+      endpoints.forEach(this::health);
+    } else {
+      rows(Table.of(report));
+    }
+  }
+
+  @Override
+  public void printWithKeys(LeaseTimeToLiveResponse lease) {
+    ByteString space = copyFromUtf8(" ");
+    ByteString keys =
+        lease.getKeysList().stream()
+            .reduce((left, right) -> concat(left, space, right))
+            .orElse(ByteString.EMPTY);
+    timeToLive(lease, concat(", attached keys([", keys, "])"));
+  }
+
+  @Override
+  public void printValues(RangeResponse range) {
+    range.getKvsList().forEach(keyValue -> data(keyValue.getValue()));
+  }
+
+  private void operation(ResponseOp operation) {
+    line();
+    operation.getAllFields().values().forEach(response -> print((Message) response));
+  }
+
+  private void event(Event event) {
+    line(event.getType());
+    if (event.hasPrevKv()) {
+      keyValue(event.getPrevKv());
+    }
+    keyValue(event.getKv());
+  }
+
+  private void keyValue(KeyValue keyValue) {
+    data(keyValue.getKey());
+    data(keyValue.getValue());
+  }
+
+  private void data(ByteString bytes) {
+    line(hex ? HexFormat.of().withPrefix("\\x").formatHex(bytes.toByteArray()) : bytes);
+  }
+
+  private void timeToLive(LeaseTimeToLiveResponse lease, ByteString suffix) {
+    String name = "lease " + leaseId(lease.getID());
+    if (lease.getGrantedTTL() == 0 && lease.getTTL() == -1) {
+      line(name, " already expired");
+    } else {
+      String ttl = "TTL(" + lease.getGrantedTTL() + "s), remaining(" + lease.getTTL() + "s)";
+      line(name, " granted with ", ttl, suffix);
+    }
+  }
+
+  private void alarm(AlarmMember alarm) {
+    line("memberID:", Long.toUnsignedString(alarm.getMemberID()), " alarm:", alarm.getAlarm());
+  }
+
+  private void permissions(AuthRoleGetResponse role, Permission.Type type) {
+    for (Permission permission : role.getPermList()) {
+      if (permission.getPermType() == type
+          || permission.getPermType() == Permission.Type.READWRITE) {
+        line("\t", range(new KeyRange(permission.getKey(), permission.getRangeEnd())));
+      }
+    }
+  }
+
+  private static ByteString range(KeyRange range) {
+    if (range.end().isEmpty()) {
+      return range.key();
+    }
+    ByteString bounds =
+        range.equals(KeyRange.from(range.key()))
+            ? concat("[", range.key(), ", <open ended>")
+            : concat("[", range.key(), ", ", range.end(), ")");
+    return range.equals(KeyRange.prefix(range.key()))
+        ? concat(bounds, " (prefix ", range.key(), ")")
+        : bounds;
+  }
+
+  private void health(EndpointHealth health) {
+    if (health.isHealthy()) {
+      line(
+          health.endpoint(),
+          " is healthy: successfully committed proposal: took = ",
+          health.took());
+    } else {
+      err.println(
+          health.endpoint() + " is unhealthy: failed to commit proposal: " + health.error());
+    }
+  }
+
+  private void rows(Table table) {
+    table.rows().forEach(row -> line(String.join(", ", row)));
+  }
+
+  private void line(Object... parts) {
+    out.writeBytes(concat(parts).toByteArray());
+    out.println();
+  }
+
+  /// Concatenates byte strings as they are, and everything else as UTF-8 text.
+  private static ByteString concat(Object... parts) {
+    ByteString result = ByteString.EMPTY;
+    for (Object part : parts) {
+      result =
+          result.concat(part instanceof ByteString bytes ? bytes : copyFromUtf8(part.toString()));
+    }
+    return result;
+  }
+}

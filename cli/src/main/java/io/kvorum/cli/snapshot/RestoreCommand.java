@@ -1,0 +1,144 @@
+package io.kvorum.cli.snapshot;
+
+import static java.util.function.Predicate.not;
+
+import io.kvorum.backup.BackupRestore;
+import io.kvorum.backup.DigestRule;
+import io.kvorum.cli.command.CommandContext;
+import io.kvorum.cli.command.CommandException;
+import io.kvorum.raft.log.LogOptions;
+import io.kvorum.replica.data.DataFailure;
+import io.kvorum.replica.data.Foundation;
+import io.kvorum.replica.membership.ListenUrl;
+import io.kvorum.server.config.InitialCluster;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+@Command(name = "restore", description = "Create a new member's data directory from a backup.")
+final class RestoreCommand implements Callable<Integer> {
+  private final CommandContext context;
+
+  @Parameters private Path file = Path.of("");
+
+  @Option(names = "--name", description = "Name of the new member (default: default).")
+  private String name = "default";
+
+  @Option(
+      names = "--data-dir",
+      paramLabel = "<dir>",
+      description = "Data directory (default: <name>.etcd).")
+  private String dataDirectory = "";
+
+  @Option(
+      names = "--wal-dir",
+      paramLabel = "<dir>",
+      description = "Separate directory for the Raft log.")
+  private String walDirectory = "";
+
+  @Option(
+      names = "--initial-cluster",
+      paramLabel = "<name=url,...>",
+      description = "Members of the new cluster (default: default=http://localhost:2380).")
+  private String initialCluster = "default=http://localhost:2380";
+
+  @Option(
+      names = "--initial-cluster-token",
+      paramLabel = "<token>",
+      description = "Token of the new cluster (default: etcd-cluster).")
+  private String clusterToken = "etcd-cluster";
+
+  @Option(
+      names = "--initial-advertise-peer-urls",
+      paramLabel = "<urls>",
+      description = "Peer URLs of the new member (default: http://localhost:2380).")
+  private String peerUrls = "http://localhost:2380";
+
+  @Option(
+      names = "--skip-hash-check",
+      description = "Skip the checksum. Required for a file copied from an etcd data directory.")
+  private boolean skipHashCheck;
+
+  @Option(
+      names = "--bump-revision",
+      paramLabel = "<amount>",
+      description = "Increase the revision by this amount. Requires --mark-compacted.")
+  private long revisionBump;
+
+  @Option(
+      names = "--mark-compacted",
+      description = "Compact the history up to the bumped revision.")
+  private boolean markCompacted;
+
+  /// Accepted so that etcdutl scripts keep working. These tune etcd's storage engine.
+  @Option(
+      names = {"--initial-memory-map-size", "--timeout"},
+      hidden = true)
+  String ignored = "";
+
+  RestoreCommand(CommandContext context) {
+    this.context = context;
+  }
+
+  @Override
+  public Integer call() throws IOException {
+    SnapshotCommand.requireRegularFile(file);
+    if (revisionBump < 0 || revisionBump > BackupRestore.MOST_RAISE) {
+      throw CommandException.badArguments("--bump-revision is out of range: " + revisionBump);
+    }
+    if (markCompacted != (revisionBump > 0)) {
+      throw CommandException.badArguments(
+          "--bump-revision and --mark-compacted must be used together");
+    }
+    BackupRestore.Target target = target();
+    long revision = restore(target);
+    if (revisionBump == 0) {
+      context.warn(
+          "Warning: existing watchers and caches that have seen a later revision than "
+              + revision
+              + " will silently miss changes. Restart those clients, or restore every member with"
+              + " --bump-revision 1000000000 --mark-compacted.");
+    }
+    context.warn(
+        "restored " + file + " to " + target.dataDirectory() + ", at revision " + revision);
+    return 0;
+  }
+
+  private long restore(BackupRestore.Target target) throws IOException {
+    DigestRule digest = skipHashCheck ? DigestRule.IGNORED : DigestRule.DEMANDED;
+    RestoreProgress progress =
+        new RestoreProgress(Files.size(file), System::nanoTime, context.host().err());
+    try {
+      return new BackupRestore(file, digest, revisionBump, target)
+          .run(LogOptions.defaults(System::nanoTime), progress);
+    } catch (DataFailure e) {
+      throw new CommandException(e);
+    }
+  }
+
+  private BackupRestore.Target target() {
+    InitialCluster cluster =
+        new InitialCluster(new TreeMap<>(), InitialCluster.State.NEW, clusterToken)
+            .withMembers(initialCluster)
+            .orElseThrow(
+                () -> new CommandException("invalid --initial-cluster: " + initialCluster));
+    try {
+      Optional<String> error = cluster.refusal(name, ListenUrl.listOf(peerUrls));
+      if (error.isPresent()) {
+        throw new CommandException(error.get());
+      }
+    } catch (ListenUrl.BadUrl e) {
+      throw new CommandException(e);
+    }
+    return new BackupRestore.Target(
+        Foundation.ofFounder(name, cluster.members(), cluster.token()),
+        Path.of(dataDirectory.isEmpty() ? name + ".etcd" : dataDirectory),
+        Optional.of(walDirectory).filter(not(String::isEmpty)).map(Path::of));
+  }
+}

@@ -1,0 +1,125 @@
+package io.kvorum.cli.snapshot;
+
+import static io.kvorum.cli.command.Rpcs.await;
+import static java.util.function.Predicate.not;
+
+import com.google.protobuf.ByteString;
+import io.kvorum.backup.OfflineBackup;
+import io.kvorum.cli.command.CommandContext;
+import io.kvorum.cli.command.CommandException;
+import io.kvorum.cli.command.ExitCode;
+import io.kvorum.client.Maintenance;
+import io.kvorum.proto.etcd.SnapshotResponse;
+import io.kvorum.raft.log.LogOptions;
+import io.kvorum.replica.data.DataFailure;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.channels.Channels;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/// Implements both `kvorum snapshot save` and `kvorum ctl snapshot save`.
+@Command(
+    name = "save",
+    description = "Save a backup of a running member, or of a stopped one with --data-dir.",
+    exitCodeOnExecutionException = ExitCode.INTERRUPTED)
+public final class SaveCommand implements Callable<Integer> {
+  private static final int SECTOR_BYTES = 512;
+  private static final int SHA256_BYTES = 32;
+
+  private final CommandContext context;
+
+  @Parameters private Path file = Path.of("");
+
+  @Option(
+      names = "--data-dir",
+      paramLabel = "<dir>",
+      description = "Data directory of a stopped member.")
+  private @Nullable Path dataDirectory;
+
+  @Option(
+      names = "--wal-dir",
+      paramLabel = "<dir>",
+      description = "Its Raft log directory, if separate.")
+  private String walDirectory = "";
+
+  public SaveCommand(CommandContext context) {
+    this.context = context;
+  }
+
+  @Override
+  public Integer call() throws IOException {
+    if (dataDirectory == null) {
+      saveOnline();
+    } else {
+      saveOffline(dataDirectory);
+    }
+    return 0;
+  }
+
+  private void saveOffline(Path directory) {
+    Optional<Path> wal = Optional.of(walDirectory).filter(not(String::isEmpty)).map(Path::of);
+    try {
+      new OfflineBackup(directory, wal).saveTo(file, LogOptions.defaults(System::nanoTime));
+    } catch (IOException | DataFailure e) {
+      throw new CommandException(e);
+    }
+    context.println("Snapshot saved at " + file);
+  }
+
+  /// Downloads to a temporary file, so that `file` is either complete or untouched.
+  private void saveOnline() throws IOException {
+    if (context.endpoints().size() != 1) {
+      throw new CommandException(ExitCode.INTERRUPTED, "--endpoints must name exactly one member");
+    }
+    Path partial = Path.of(file + ".part");
+    Files.deleteIfExists(partial); // a leftover may have other permissions or hard links
+    String version;
+    try {
+      version = download(partial);
+      Files.move(partial, file, StandardCopyOption.ATOMIC_MOVE);
+    } finally {
+      Files.deleteIfExists(partial);
+    }
+    context.println("Snapshot saved at " + file);
+    if (!version.isEmpty()) {
+      context.println("Server version " + version);
+    }
+  }
+
+  /// Returns the snapshot's storage version.
+  private String download(Path target) throws IOException {
+    try (FileChannel channel =
+        FileChannel.open(
+            target,
+            Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE),
+            PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")))) {
+      Maintenance member = context.clientWithoutDefaultTimeout().maintenance();
+      SnapshotResponse last = await(member.snapshot(chunk -> write(chunk.getBlob(), channel)));
+      if (channel.size() % SECTOR_BYTES != SHA256_BYTES) {
+        throw new IOException("the snapshot does not end with a SHA-256 checksum");
+      }
+      channel.force(true);
+      return last.getVersion();
+    }
+  }
+
+  private static void write(ByteString chunk, FileChannel channel) {
+    try {
+      chunk.writeTo(Channels.newOutputStream(channel));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e.getMessage(), e);
+    }
+  }
+}
