@@ -1,0 +1,135 @@
+package io.kvorum.cli.ctl;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import io.grpc.Status;
+import io.kvorum.cli.command.ExitCode;
+import io.kvorum.proto.etcd.AuthGrpc;
+import io.kvorum.proto.etcd.KVGrpc;
+import io.kvorum.proto.etcd.LeaseGrpc;
+import io.kvorum.proto.etcd.MaintenanceGrpc;
+import io.kvorum.proto.etcd.WatchGrpc;
+import io.kvorum.proto.etcd.WatchResponse;
+import java.nio.file.Path;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class CtlExitCodeTest {
+  @AutoClose private final CtlFixture ctl = new CtlFixture();
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+      1   | check perf
+      1   | make-mirror n2:2379
+      1   | downgrade cancel
+      1   | lease borrow
+      1   | get a --unlimited
+      1   | get a --limit
+      1   | get a --limit=many
+      1   | get a --command-timeout=5
+      4   | get a -w protobuf
+      4   | get a --order=up
+      4   | get a --min-mod-rev=3 --max-mod-rev=2
+      128 | get
+      128 | get a b c
+      128 | get a b --prefix
+      128 | get a --prefix --from-key
+      128 | get a --keys-only --count-only -w fields
+      128 | get a --count-only
+      128 | get a --print-value-only -w json
+      128 | get a --cacert=missing
+      128 | get a --cacert=
+      128 | get a --key=pom.xml
+      128 | put a
+      128 | put a b --ignore-value
+      128 | put a b --lease=xyz
+      128 | lease revoke xyz
+      128 | member add n2
+      128 | role grant-permission ops all a
+      128 | elect office
+      128 | watch
+      128 | watch a --
+      128 | watch a b --prefix
+      128 | mirror
+      128 | mirror --from=n2:2379 --from-cacert=missing
+      """)
+  void invalidCommandLine_run_failsBeforeSendingAnything(int exitCode, String commandLine) {
+    CtlFixture.CtlResult result = ctl.run(commandLine);
+
+    assertThat(result.exitCode()).as(result.stderr()).isEqualTo(exitCode);
+    assertThat(result.stderr()).startsWith("Error: ");
+    assertThat(ctl.server.authorities()).isEmpty();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1, get a", "2, lease list"})
+  void serverError_received_isPrintedVerbatim(int exitCode, String commandLine) {
+    String message = "etcdserver: permission denied";
+    ctl.server.fail(KVGrpc.getRangeMethod(), Status.Code.PERMISSION_DENIED, message);
+    ctl.server.fail(LeaseGrpc.getLeaseLeasesMethod(), Status.Code.PERMISSION_DENIED, message);
+
+    assertThat(ctl.run(commandLine))
+        .isEqualTo(
+            new CtlFixture.CtlResult(exitCode, ByteString.EMPTY, "Error: " + message + "\n"));
+  }
+
+  @Test
+  void wrongPassword_used_countsAsAConnectionFailure() {
+    ctl.server.fail(
+        AuthGrpc.getAuthenticateMethod(),
+        Status.Code.INVALID_ARGUMENT,
+        "etcdserver: authentication failed, invalid user ID or password");
+
+    assertThat(ctl.run("get a --user=ann:wrong").exitCode()).isEqualTo(ExitCode.BAD_CONNECTION);
+  }
+
+  @Test
+  void responseWithoutATable_printedAsTable_isUnsupported() {
+    ctl.server.respond(KVGrpc.getRangeMethod(), "");
+
+    assertThat(ctl.run("get a -w table").exitCode()).isEqualTo(ExitCode.UNSUPPORTED);
+  }
+
+  @Test
+  void activeAlarm_healthChecked_isUnhealthy() {
+    ctl.server.respond(KVGrpc.getRangeMethod(), "");
+    ctl.server.respond(MaintenanceGrpc.getAlarmMethod(), "alarms { alarm: NOSPACE }");
+
+    CtlFixture.CtlResult result = ctl.run("endpoint health");
+
+    assertThat(result.exitCode()).isEqualTo(ExitCode.ERROR);
+    assertThat(result.stderr()).contains("Active Alarm(s): NOSPACE");
+  }
+
+  @Test
+  void watchOfCompactedRevision_started_isInterrupted() {
+    ctl.server.handleStream(
+        WatchGrpc.getWatchMethod(),
+        (request, responses) -> {
+          WatchResponse.Builder response =
+              WatchResponse.newBuilder().setWatchId(request.getCreateRequest().getWatchId());
+          responses.onNext(response.setCreated(true).build());
+          responses.onNext(
+              response.setCreated(false).setCanceled(true).setCompactRevision(9).build());
+        });
+
+    assertThat(ctl.run("watch a --rev=3").exitCode()).isEqualTo(ExitCode.INTERRUPTED);
+  }
+
+  @Test
+  void snapshotWithoutChecksum_saved_leavesNoFile(@TempDir Path directory) {
+    ctl.server.respond(MaintenanceGrpc.getSnapshotMethod(), "blob: 'truncated'");
+
+    CtlFixture.CtlResult result = ctl.run("snapshot save '" + directory.resolve("backup.db") + "'");
+
+    assertThat(result.exitCode()).as(result.stderr()).isEqualTo(ExitCode.INTERRUPTED);
+    assertThat(directory).isEmptyDirectory();
+  }
+}
