@@ -24,18 +24,18 @@ public final class CommandContext implements AutoCloseable {
   /// Effectively infinite, yet small enough to convert to nanoseconds.
   private static final Duration NO_TIMEOUT = Duration.ofDays(36_500);
 
-  private final Host host;
+  private final CommandHost host;
   private final GlobalOptions options = new GlobalOptions();
   private final List<Client> clients = new ArrayList<>();
 
   /// Cached so that the user is prompted for a password at most once.
   private @Nullable ClientCredentials credentials;
 
-  CommandContext(Host host) {
+  CommandContext(CommandHost host) {
     this.host = host;
   }
 
-  public Host host() {
+  public CommandHost host() {
     return host;
   }
 

@@ -42,8 +42,8 @@ public final class CommandMain {
   private static int run(
       CommandTree tree, List<String> arguments, Supplier<CompletableFuture<Void>> trapSignals) {
     EventLoopGroup eventLoop = new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
-    Host host =
-        new Host(
+    CommandHost host =
+        new CommandHost(
             System.in,
             new PrintStream(new BufferedOutputStream(System.out), false, UTF_8),
             new PrintStream(System.err, true, UTF_8),

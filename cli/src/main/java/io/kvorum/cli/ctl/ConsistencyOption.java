@@ -4,7 +4,7 @@ import picocli.CommandLine.Option;
 
 /// The `--consistency` option of read commands.
 final class ConsistencyOption {
-  private enum Level {
+  private enum Consistency {
     L,
     S
   }
@@ -13,9 +13,9 @@ final class ConsistencyOption {
       names = "--consistency",
       paramLabel = "l|s",
       description = "Linearizable (default) or serializable. A serializable read may be stale.")
-  private Level level = Level.L;
+  private Consistency level = Consistency.L;
 
   boolean isSerializable() {
-    return level == Level.S;
+    return level == Consistency.S;
   }
 }

@@ -28,7 +28,7 @@ public final class Ctl {
         .addSubcommand(new GetCommand(context))
         .addSubcommand(new PutCommand(context))
         .addSubcommand(new DelCommand(context))
-        .addSubcommand(new TxnCommand(context))
+        .addSubcommand(new TransactionCommand(context))
         .addSubcommand(new CompactionCommand(context))
         .addSubcommand(new WatchCommand(context))
         .addSubcommand(new LeaseCommand(context))

@@ -8,12 +8,12 @@ import io.kvorum.cli.command.CommandContext;
 import io.kvorum.cli.command.CommandException;
 import io.kvorum.cli.command.Rpcs;
 import io.kvorum.cli.config.GoDuration;
-import io.kvorum.cli.output.Report;
-import io.kvorum.cli.output.Report.EndpointHealth;
-import io.kvorum.cli.output.Report.EndpointResponse;
-import io.kvorum.cli.output.Report.HashReport;
-import io.kvorum.cli.output.Report.HealthReport;
-import io.kvorum.cli.output.Report.StatusReport;
+import io.kvorum.cli.output.CommandReport;
+import io.kvorum.cli.output.CommandReport.EndpointHashReport;
+import io.kvorum.cli.output.CommandReport.EndpointHealth;
+import io.kvorum.cli.output.CommandReport.EndpointHealthReport;
+import io.kvorum.cli.output.CommandReport.EndpointResponse;
+import io.kvorum.cli.output.CommandReport.EndpointStatusReport;
 import io.kvorum.client.Client;
 import io.kvorum.client.ClientException;
 import io.kvorum.client.Maintenance;
@@ -36,7 +36,7 @@ record EndpointCommand(CommandContext context) {
       checks.add(CompletableFuture.supplyAsync(() -> check(endpoint, client), client.executor()));
     }
     List<EndpointHealth> results = checks.stream().map(Rpcs::await).toList();
-    context.printer().print(new HealthReport(results));
+    context.printer().print(new EndpointHealthReport(results));
     if (!results.stream().allMatch(EndpointHealth::isHealthy)) {
       throw new CommandException("unhealthy cluster");
     }
@@ -70,7 +70,7 @@ record EndpointCommand(CommandContext context) {
 
   @Command(description = "Show each member's version, size and Raft status.")
   void status(@Mixin ClusterOption cluster) {
-    report(cluster, Maintenance::status, StatusReport::new);
+    report(cluster, Maintenance::status, EndpointStatusReport::new);
   }
 
   @Command(name = "hashkv", description = "Show a hash of each member's key-value history.")
@@ -78,13 +78,13 @@ record EndpointCommand(CommandContext context) {
       @Mixin ClusterOption cluster,
       @Option(names = "--rev", paramLabel = "<revision>", description = "Hash up to this revision.")
           long revision) {
-    report(cluster, maintenance -> maintenance.hashKv(revision), HashReport::new);
+    report(cluster, maintenance -> maintenance.hashKv(revision), EndpointHashReport::new);
   }
 
   private <T> void report(
       ClusterOption cluster,
       Function<Maintenance, CompletableFuture<T>> request,
-      Function<List<EndpointResponse<T>>, Report> toReport) {
+      Function<List<EndpointResponse<T>>, CommandReport> toReport) {
     List<EndpointResponse<T>> responses = new ArrayList<>();
     List<String> failed =
         cluster.forEachEndpoint(

@@ -12,7 +12,7 @@ import picocli.CommandLine.Parameters;
 
 @Command(name = "role", description = "Manage roles and their permissions.")
 record RoleCommand(CommandContext context) {
-  enum Access {
+  enum PermissionType {
     READ,
     WRITE,
     READWRITE
@@ -41,14 +41,14 @@ record RoleCommand(CommandContext context) {
   @Command(name = "grant-permission", description = "Grant a permission to a role.")
   void grantPermission(
       @Parameters(paramLabel = "<name>") String name,
-      @Parameters(paramLabel = "read|write|readwrite") Access access,
+      @Parameters(paramLabel = "read|write|readwrite") PermissionType type,
       @Parameters(paramLabel = "<key>") ByteString key,
       @Parameters(paramLabel = "<range_end>", arity = "0..1") @Nullable ByteString end,
       @Mixin KeyRangeOptions options) {
     KeyRange range = range(options, key, end);
     Permission permission =
         Permission.newBuilder()
-            .setPermType(Permission.Type.valueOf(access.name()))
+            .setPermType(Permission.Type.valueOf(type.name()))
             .setKey(range.key())
             .setRangeEnd(range.end())
             .build();

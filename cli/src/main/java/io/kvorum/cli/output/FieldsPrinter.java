@@ -4,12 +4,12 @@ import static io.kvorum.cli.output.Formatting.quote;
 import static java.util.stream.Collectors.joining;
 
 import com.google.protobuf.Message;
-import io.kvorum.cli.output.Report.EndpointHealth;
-import io.kvorum.cli.output.Report.EndpointResponse;
-import io.kvorum.cli.output.Report.HashReport;
-import io.kvorum.cli.output.Report.HealthReport;
-import io.kvorum.cli.output.Report.SnapshotReport;
-import io.kvorum.cli.output.Report.StatusReport;
+import io.kvorum.cli.output.CommandReport.EndpointHashReport;
+import io.kvorum.cli.output.CommandReport.EndpointHealth;
+import io.kvorum.cli.output.CommandReport.EndpointHealthReport;
+import io.kvorum.cli.output.CommandReport.EndpointResponse;
+import io.kvorum.cli.output.CommandReport.EndpointStatusReport;
+import io.kvorum.cli.output.CommandReport.SnapshotReport;
 import io.kvorum.proto.auth.Permission;
 import io.kvorum.proto.etcd.AlarmMember;
 import io.kvorum.proto.etcd.AlarmResponse;
@@ -116,11 +116,11 @@ record FieldsPrinter(PrintStream out, boolean hex) implements Printer {
   }
 
   @Override
-  public void print(Report report) {
+  public void print(CommandReport report) {
     switch (report) {
-      case HealthReport(var endpoints) -> endpoints.forEach(this::health);
-      case StatusReport(var endpoints) -> endpoints.forEach(this::status);
-      case HashReport(var endpoints) -> endpoints.forEach(this::hash);
+      case EndpointHealthReport(var endpoints) -> endpoints.forEach(this::health);
+      case EndpointStatusReport(var endpoints) -> endpoints.forEach(this::status);
+      case EndpointHashReport(var endpoints) -> endpoints.forEach(this::hash);
       case SnapshotReport snapshot -> {
         field("Hash", Integer.toUnsignedString(snapshot.hash()));
         field("Revision", snapshot.revision());

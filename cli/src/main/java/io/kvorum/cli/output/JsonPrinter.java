@@ -10,12 +10,12 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.Descriptors.EnumValueDescriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
-import io.kvorum.cli.output.Report.EndpointHealth;
-import io.kvorum.cli.output.Report.EndpointResponse;
-import io.kvorum.cli.output.Report.HashReport;
-import io.kvorum.cli.output.Report.HealthReport;
-import io.kvorum.cli.output.Report.SnapshotReport;
-import io.kvorum.cli.output.Report.StatusReport;
+import io.kvorum.cli.output.CommandReport.EndpointHashReport;
+import io.kvorum.cli.output.CommandReport.EndpointHealth;
+import io.kvorum.cli.output.CommandReport.EndpointHealthReport;
+import io.kvorum.cli.output.CommandReport.EndpointResponse;
+import io.kvorum.cli.output.CommandReport.EndpointStatusReport;
+import io.kvorum.cli.output.CommandReport.SnapshotReport;
 import io.kvorum.proto.etcd.LeaseGrantResponse;
 import io.kvorum.proto.etcd.LeaseKeepAliveResponse;
 import io.kvorum.proto.etcd.LeaseLeasesResponse;
@@ -88,12 +88,12 @@ record JsonPrinter(PrintStream out, boolean hex) implements Printer {
   }
 
   @Override
-  public void print(Report report) {
+  public void print(CommandReport report) {
     println(
         switch (report) {
-          case HealthReport(var endpoints) -> map(endpoints, JsonPrinter::health);
-          case StatusReport(var endpoints) -> perEndpoint("Status", endpoints);
-          case HashReport(var endpoints) -> perEndpoint("HashKV", endpoints);
+          case EndpointHealthReport(var endpoints) -> map(endpoints, JsonPrinter::health);
+          case EndpointStatusReport(var endpoints) -> perEndpoint("Status", endpoints);
+          case EndpointHashReport(var endpoints) -> perEndpoint("HashKV", endpoints);
           case SnapshotReport snapshot ->
               new Struct()
                   .with("hash", Integer.toUnsignedLong(snapshot.hash()))

@@ -9,7 +9,7 @@ import io.kvorum.proto.etcd.RangeResponse;
 public interface Printer {
   void print(Message response);
 
-  void print(Report report);
+  void print(CommandReport report);
 
   /// Prints a response that needs its request to make sense to a person. The `simple` format prints
   /// `summary` instead of the response.

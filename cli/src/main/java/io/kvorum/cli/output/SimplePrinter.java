@@ -5,8 +5,8 @@ import static io.kvorum.cli.output.Formatting.leaseId;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
-import io.kvorum.cli.output.Report.EndpointHealth;
-import io.kvorum.cli.output.Report.HealthReport;
+import io.kvorum.cli.output.CommandReport.EndpointHealth;
+import io.kvorum.cli.output.CommandReport.EndpointHealthReport;
 import io.kvorum.client.KeyRange;
 import io.kvorum.proto.auth.Permission;
 import io.kvorum.proto.etcd.AlarmMember;
@@ -87,8 +87,8 @@ record SimplePrinter(PrintStream out, PrintStream err, boolean hex) implements P
   }
 
   @Override
-  public void print(Report report) {
-    if (report instanceof HealthReport(var endpoints)) {
+  public void print(CommandReport report) {
+    if (report instanceof EndpointHealthReport(var endpoints)) {
       endpoints.forEach(this::health);
     } else {
       rows(Table.of(report));

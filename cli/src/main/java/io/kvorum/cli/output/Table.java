@@ -1,11 +1,11 @@
 package io.kvorum.cli.output;
 
-import io.kvorum.cli.output.Report.EndpointHealth;
-import io.kvorum.cli.output.Report.EndpointResponse;
-import io.kvorum.cli.output.Report.HashReport;
-import io.kvorum.cli.output.Report.HealthReport;
-import io.kvorum.cli.output.Report.SnapshotReport;
-import io.kvorum.cli.output.Report.StatusReport;
+import io.kvorum.cli.output.CommandReport.EndpointHashReport;
+import io.kvorum.cli.output.CommandReport.EndpointHealth;
+import io.kvorum.cli.output.CommandReport.EndpointHealthReport;
+import io.kvorum.cli.output.CommandReport.EndpointResponse;
+import io.kvorum.cli.output.CommandReport.EndpointStatusReport;
+import io.kvorum.cli.output.CommandReport.SnapshotReport;
 import io.kvorum.proto.etcd.HashKVResponse;
 import io.kvorum.proto.etcd.Member;
 import io.kvorum.proto.etcd.MemberListResponse;
@@ -28,11 +28,11 @@ record Table(List<String> header, List<List<String>> rows) {
         "IS LEARNER");
   }
 
-  static Table of(Report report) {
+  static Table of(CommandReport report) {
     return switch (report) {
-      case HealthReport(var endpoints) ->
+      case EndpointHealthReport(var endpoints) ->
           of(endpoints, Table::healthRow, "ENDPOINT", "HEALTH", "TOOK", "ERROR");
-      case HashReport(var endpoints) ->
+      case EndpointHashReport(var endpoints) ->
           of(endpoints, Table::hashRow, "ENDPOINT", "HASH", "HASH REVISION");
       case SnapshotReport snapshot ->
           of(
@@ -43,7 +43,7 @@ record Table(List<String> header, List<List<String>> rows) {
               "TOTAL KEYS",
               "TOTAL SIZE",
               "VERSION");
-      case StatusReport(var endpoints) ->
+      case EndpointStatusReport(var endpoints) ->
           of(
               endpoints,
               Table::statusRow,

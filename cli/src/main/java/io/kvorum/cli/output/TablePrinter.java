@@ -21,7 +21,7 @@ record TablePrinter(PrintStream out) implements Printer {
   }
 
   @Override
-  public void print(Report report) {
+  public void print(CommandReport report) {
     draw(Table.of(report));
   }
 

@@ -6,7 +6,7 @@ import io.kvorum.backup.DigestRule;
 import io.kvorum.cli.command.CommandContext;
 import io.kvorum.cli.command.CommandException;
 import io.kvorum.cli.command.CommandMain;
-import io.kvorum.cli.output.Report.SnapshotReport;
+import io.kvorum.cli.output.CommandReport.SnapshotReport;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -6,9 +6,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
+import io.kvorum.cli.command.CommandHost;
 import io.kvorum.cli.command.CommandRunner;
 import io.kvorum.cli.command.FakeServer;
-import io.kvorum.cli.command.Host;
 import java.io.PrintStream;
 import java.util.HashMap;
 import java.util.Map;
@@ -41,8 +41,8 @@ final class CtlFixture implements AutoCloseable {
   CtlResult run(String commandLine) {
     ByteString.Output out = ByteString.newOutput();
     ByteString.Output err = ByteString.newOutput();
-    Host host =
-        new Host(
+    CommandHost host =
+        new CommandHost(
             stdin.newInput(),
             new PrintStream(out, false, UTF_8),
             new PrintStream(err, true, UTF_8),

@@ -14,7 +14,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-class TxnCommandTest {
+class TransactionCommandTest {
   @AutoClose private final CtlFixture ctl = new CtlFixture();
 
   @BeforeEach

@@ -13,7 +13,7 @@ import java.util.function.UnaryOperator;
 /// @param out buffered: a long-running command must flush it
 /// @param trapSignals traps SIGINT and SIGTERM, and returns a future that completes on either
 /// @param transport configures the network transport of each client
-public record Host(
+public record CommandHost(
     InputStream in,
     PrintStream out,
     PrintStream err,

@@ -5,19 +5,21 @@ import io.kvorum.proto.etcd.StatusResponse;
 import java.util.List;
 
 /// A result that the command assembles itself, as opposed to a single API response.
-public sealed interface Report {
-  record HealthReport(List<EndpointHealth> endpoints) implements Report {}
+public sealed interface CommandReport {
+  record EndpointHealthReport(List<EndpointHealth> endpoints) implements CommandReport {}
 
-  record StatusReport(List<EndpointResponse<StatusResponse>> endpoints) implements Report {}
+  record EndpointStatusReport(List<EndpointResponse<StatusResponse>> endpoints)
+      implements CommandReport {}
 
-  record HashReport(List<EndpointResponse<HashKVResponse>> endpoints) implements Report {}
+  record EndpointHashReport(List<EndpointResponse<HashKVResponse>> endpoints)
+      implements CommandReport {}
 
   /// A summary of a snapshot file.
   ///
   /// @param hash the CRC-32C of its contents
   /// @param version the storage version, or empty if an old release wrote the file
   record SnapshotReport(int hash, long revision, long keys, long sizeBytes, String version)
-      implements Report {}
+      implements CommandReport {}
 
   /// The result of one health check.
   ///

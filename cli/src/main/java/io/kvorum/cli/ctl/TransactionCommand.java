@@ -26,7 +26,7 @@ import picocli.CommandLine.ParameterException;
       "Run a transaction that is read from stdin.",
       "The input has three sections, each terminated by a blank line: comparisons such as mod(\"key\") > \"5\", the get, put and del requests to run if all of them hold, and those to run otherwise."
     })
-final class TxnCommand implements Callable<Integer> {
+final class TransactionCommand implements Callable<Integer> {
   private static final Pattern COMPARISON =
       Pattern.compile(
           "(?<target>\\w+)\\(\\s*(?<key>"
@@ -42,7 +42,7 @@ final class TxnCommand implements Callable<Integer> {
       description = "Prompt for each section.")
   private boolean interactive;
 
-  TxnCommand(CommandContext context) {
+  TransactionCommand(CommandContext context) {
     this.context = context;
   }
 
