@@ -2,7 +2,6 @@ package io.kvorum.server;
 
 import static io.kvorum.server.ConfigException.check;
 
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -55,27 +54,31 @@ final class CipherSuites {
 
   private CipherSuites() {}
 
-  /// Returns the supported suites among `names`, and logs a warning about the insecure ones.
-  ///
-  /// @throws ConfigException if a name is unknown, or if all suites are insecure
-  static List<String> parse(List<String> names) {
-    List<String> supported = new ArrayList<>();
-    List<String> ignored = new ArrayList<>();
+  /// Checks that all names are known and that, unless there are none, at least one is supported.
+  static void validate(List<String> names) {
     for (String name : names) {
-      String suite = ALIASES.getOrDefault(name, name);
-      if (SUPPORTED.contains(suite)) {
-        supported.add(suite);
-      } else {
-        check(INSECURE.contains(suite), "unexpected TLS cipher suite \"%s\"", name);
-        ignored.add(suite);
-      }
+      check(
+          SUPPORTED.contains(ALIASES.getOrDefault(name, name)) || INSECURE.contains(name),
+          "unexpected TLS cipher suite \"%s\"",
+          name);
     }
-    if (!ignored.isEmpty()) {
-      check(!supported.isEmpty(), "none of the cipher suites is supported: %s", ignored);
+    check(
+        names.isEmpty() || !INSECURE.containsAll(names),
+        "none of the cipher suites is supported: %s",
+        names);
+  }
+
+  /// Returns the supported suites among valid names, and logs a warning about the insecure ones.
+  static List<String> supported(List<String> names) {
+    List<String> insecure = names.stream().filter(INSECURE::contains).toList();
+    if (!insecure.isEmpty()) {
       log.atWarn()
-          .addKeyValue("cipher-suites", String.join(",", ignored))
+          .addKeyValue("cipher-suites", String.join(",", insecure))
           .log("ignoring insecure cipher suites");
     }
-    return supported;
+    return names.stream()
+        .map(name -> ALIASES.getOrDefault(name, name))
+        .filter(SUPPORTED::contains)
+        .toList();
   }
 }

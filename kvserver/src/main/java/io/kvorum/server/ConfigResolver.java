@@ -103,7 +103,9 @@ final class ConfigResolver {
     check(
         settings.tlsVersions.contains("TLSv1.2") || settings.cipherSuites.isEmpty(),
         "cipher suites cannot be configured when only TLS1.3 is enabled");
-    var protocols = new TlsConfig.Protocols(settings.tlsVersions, settings.cipherSuites);
+    var protocols =
+        new TlsConfig.Protocols(
+            settings.tlsVersions, CipherSuites.supported(settings.cipherSuites));
     Path fixtures = dataDir.resolve("fixtures");
     return new MemberConfig.Encryption(
         settings

@@ -428,7 +428,8 @@ public final class KvorumServerBuilder {
   /// etcd accepts are dropped with a warning. Default: empty, which allows all secure suites.
   @CanIgnoreReturnValue
   public KvorumServerBuilder cipherSuites(List<String> names) {
-    cipherSuites = CipherSuites.parse(names);
+    CipherSuites.validate(names);
+    cipherSuites = List.copyOf(names);
     return this;
   }
 
