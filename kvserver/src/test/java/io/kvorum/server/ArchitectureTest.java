@@ -27,7 +27,7 @@ class ArchitectureTest {
   void netty_used_onlyByTheTransportAndItsEncryption() {
     noClasses()
         .that()
-        .resideOutsideOfPackages("io.kvorum.server.transport..", "io.kvorum.server.tls..")
+        .resideOutsideOfPackages("io.kvorum.server.net..", "io.kvorum.server.tls..")
         .should()
         .dependOnClassesThat()
         .resideInAPackage("io.netty..")
@@ -43,8 +43,7 @@ class ArchitectureTest {
   void openTelemetry_used_onlyByTheTraces() {
     noClasses()
         .that()
-        .haveNameNotMatching(
-            "io\\.kvorum\\.server\\.grpc\\.call\\.(CallTraces|RequestSpans)(\\$.*)?")
+        .haveNameNotMatching("io\\.kvorum\\.server\\.rpc\\.(CallTraces|RequestSpans)(\\$.*)?")
         .should()
         .dependOnClassesThat()
         .resideInAPackage("io.opentelemetry..")
@@ -57,7 +56,15 @@ class ArchitectureTest {
   void keys_readByServices_onlyThroughAccessControl() {
     noClasses()
         .that()
-        .resideInAPackage("io.kvorum.server.grpc..")
+        .resideInAnyPackage(
+            "..server.rpc",
+            "..server.kv",
+            "..server.watch",
+            "..server.lease",
+            "..server.lock",
+            "..server.auth",
+            "..server.cluster",
+            "..server.maintenance")
         .and()
         .doNotHaveFullyQualifiedName(AccessControl.class.getName())
         .and()

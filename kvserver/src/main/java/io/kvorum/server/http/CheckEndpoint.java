@@ -8,30 +8,26 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReferenceArray;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 /// `/livez` or `/readyz`: a list of named checks. Each check also has a path of its own
 /// (spec/operations.md §2.2).
-public final class CheckEndpoint implements HttpExchange.Handler {
+final class CheckEndpoint implements HttpExchange.Handler {
   private final String path;
   private final List<Check> checks;
-  private final Listener listener;
+  private final BiConsumer<String, Boolean> listener;
 
   /// One named check. Its outcome is a problem, or empty if there is none.
   record Check(String name, Consumer<Consumer<Optional<String>>> run) {}
 
-  /// Receives the outcome of every single check.
-  public interface Listener {
-    void checked(String name, boolean isHealthy);
-  }
-
-  CheckEndpoint(String path, List<Check> checks, Listener listener) {
+  CheckEndpoint(String path, List<Check> checks, BiConsumer<String, Boolean> listener) {
     this.path = path;
     this.checks = List.copyOf(checks);
     this.listener = listener;
   }
 
-  static CheckEndpoint livez(HealthProbes probes, Listener listener) {
+  static CheckEndpoint livez(HealthProbes probes, BiConsumer<String, Boolean> listener) {
     return new CheckEndpoint(
         "/livez",
         List.of(
@@ -40,7 +36,7 @@ public final class CheckEndpoint implements HttpExchange.Handler {
         listener);
   }
 
-  static CheckEndpoint readyz(HealthProbes probes, Listener listener) {
+  static CheckEndpoint readyz(HealthProbes probes, BiConsumer<String, Boolean> listener) {
     return new CheckEndpoint(
         "/readyz",
         List.of(
@@ -112,7 +108,7 @@ public final class CheckEndpoint implements HttpExchange.Handler {
 
     private void ended(int at, Optional<String> problem) {
       problems.set(at, problem);
-      listener.checked(asked.get(at).name(), problem.isEmpty());
+      listener.accept(asked.get(at).name(), problem.isEmpty());
       if (open.decrementAndGet() == 0) {
         answer();
       }

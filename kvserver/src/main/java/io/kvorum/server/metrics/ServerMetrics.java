@@ -17,7 +17,6 @@ import io.kvorum.replica.state.ClusterState;
 import io.kvorum.server.admission.ClientBudget;
 import io.kvorum.server.config.FeatureGates;
 import io.kvorum.server.config.MemberConfig.Observation;
-import io.kvorum.server.http.CheckEndpoint;
 import io.kvorum.server.rpc.CallMeters;
 import io.kvorum.server.tls.Tls;
 import io.micrometer.core.instrument.Counter;
@@ -25,6 +24,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import java.util.function.DoubleSupplier;
 import java.util.function.IntConsumer;
@@ -137,7 +137,8 @@ public final class ServerMetrics {
     (isHealthy ? healthy : unhealthy).increment();
   }
 
-  public CheckEndpoint.Listener checksOf(String type) {
+  /// Returns a listener that records each health check of this type by name and outcome.
+  public BiConsumer<String, Boolean> checksOf(String type) {
     Map<String, Boolean> last = new ConcurrentHashMap<>();
     return (name, isHealthy) -> {
       if (last.put(name, isHealthy) == null) {
