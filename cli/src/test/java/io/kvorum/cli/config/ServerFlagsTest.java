@@ -10,8 +10,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.cli.logging.LogConfig;
 import io.kvorum.replica.limits.RequestSizes;
+import io.kvorum.server.BackupOptions;
 import io.kvorum.server.BuilderInternals;
+import io.kvorum.server.ConnectionOptions;
 import io.kvorum.server.KvorumServer;
+import io.kvorum.server.KvorumServerBuilder;
+import io.kvorum.server.TlsOptions;
+import io.kvorum.server.TracingOptions;
 import io.kvorum.server.config.FeatureGates;
 import io.kvorum.server.config.MemberConfig;
 import io.kvorum.server.config.MemberConfig.TokenKind;
@@ -428,6 +433,25 @@ class ServerFlagsTest {
             "--advertise-client-urls=http://x:1");
 
     assertThat(config.listeners().clientUrls()).hasSize(2);
+  }
+
+  @Test
+  void optionalFeatures_enabled_matchTheDefaultsOfTheirOptionTypes() {
+    MemberConfig config =
+        config(
+            "--snapshot-dir=b",
+            "--enable-distributed-tracing",
+            "--auto-tls",
+            "--discovery-token=t",
+            "--discovery-endpoints=d:1");
+
+    KvorumServerBuilder builder =
+        KvorumServer.builder()
+            .backups(BackupOptions.in(Path.of("b")))
+            .tracing(TracingOptions.defaults())
+            .clientTls(TlsOptions.selfSigned())
+            .discoveryService("t", ConnectionOptions.to("d:1"));
+    assertThat(config).isEqualTo(BuilderInternals.resolve(builder));
   }
 
   static List<String> allFlagNames() {
