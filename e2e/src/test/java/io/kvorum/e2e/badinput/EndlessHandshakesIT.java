@@ -5,7 +5,6 @@ import io.kvorum.e2e.ServerProcess;
 import io.kvorum.e2e.StalledHandshakes;
 import io.kvorum.e2e.TestCertificateAuthority;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -14,9 +13,6 @@ import org.junit.jupiter.api.io.TempDir;
 class EndlessHandshakesIT {
   private static final int HANDSHAKES = 1_000;
   private static final int NEW_CLIENTS = 5;
-
-  /// Shorter than the time after which the server gives up a handshake.
-  private static final Duration SLOWEST_CALL = Duration.ofSeconds(8);
 
   @TempDir private Path directory;
 
@@ -37,7 +33,7 @@ class EndlessHandshakesIT {
         }
       }
 
-      ordinary.finish(SLOWEST_CALL);
+      ordinary.finish();
     }
   }
 

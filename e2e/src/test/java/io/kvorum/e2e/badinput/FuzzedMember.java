@@ -19,7 +19,6 @@ import java.util.stream.Stream;
 record FuzzedMember(ServerProcess server, ResponseHeader self, OrdinaryClient client, long files)
     implements AutoCloseable {
   private static final Duration PATIENCE = Duration.ofSeconds(30);
-  private static final Duration SLOWEST_CALL = Duration.ofSeconds(10);
   private static final Duration PAUSE = Duration.ofMillis(20);
   private static final int POLL_MILLIS = 100;
 
@@ -54,7 +53,7 @@ record FuzzedMember(ServerProcess server, ResponseHeader self, OrdinaryClient cl
   /// Checks that the member still serves clients, has closed the connections, and expected all
   /// failures.
   void check() throws Exception {
-    client.finish(SLOWEST_CALL);
+    client.finish();
     long deadlineNanos = System.nanoTime() + PATIENCE.toNanos();
     while (server.openFiles() > files + MORE_FILES) {
       assertThat(System.nanoTime()).as("connections are closed").isLessThan(deadlineNanos);

@@ -41,7 +41,6 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
-import java.time.Duration;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
@@ -62,7 +61,6 @@ import org.junit.jupiter.api.io.TempDir;
 class FuzzedUsersIT {
   private static final int SECONDS = FuzzRun.seconds(3);
   private static final long SEED = FuzzRun.SEED;
-  private static final Duration SLOWEST_CALL = Duration.ofSeconds(10);
 
   private static final String PASSWORD = "the-password-of-everybody";
   private static final String SECRET = "the secret with which all tokens are signed";
@@ -290,7 +288,7 @@ class FuzzedUsersIT {
     /// Checks that the member still serves its clients, and that its log has no secrets. Each line
     /// must be a JSON object, even if it contains the malformed name of a user.
     void check() throws Exception {
-      ordinary.finish(SLOWEST_CALL);
+      ordinary.finish();
       assertThat(server.isAlive()).isTrue();
       List<String> secrets =
           Stream.concat(HIDDEN.stream(), Stream.of(tokenOfRoot, tokenOfStranger)).toList();

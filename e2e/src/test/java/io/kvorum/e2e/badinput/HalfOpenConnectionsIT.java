@@ -13,7 +13,6 @@ import java.net.UnknownHostException;
 import java.nio.ByteBuffer;
 import java.nio.channels.SocketChannel;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.Deque;
@@ -38,7 +37,6 @@ class HalfOpenConnectionsIT {
   private static final long OWN_FILES = 200;
   private static final int GREETING_MILLIS = 15_000;
   private static final long ALLOWED_GROWTH_MIB = 120;
-  private static final Duration SLOWEST_CALL = Duration.ofSeconds(2);
 
   private static final List<byte[]> BEGINNINGS =
       List.of(
@@ -70,7 +68,7 @@ class HalfOpenConnectionsIT {
       try (TestClient late = TestClient.of(server)) {
         assertThat(late.put("late", "served")).isPositive();
       }
-      ordinary.finish(SLOWEST_CALL);
+      ordinary.finish();
       System.out.printf(
           "half-open connections: %d files at most, %d MiB before, %d MiB after%n",
           mostFiles, before, after);

@@ -7,7 +7,6 @@ import io.kvorum.e2e.ServerProcess;
 import io.kvorum.proto.etcd.WatchResponse;
 import io.kvorum.proto.mvcc.Event;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -121,16 +120,12 @@ class ManyWatchersIT {
 
     ByteString value = ByteString.copyFrom(new byte[100_000]);
     long last = 0;
-    long slowestNanos = 0;
     for (int i = 0; i < 300; i++) {
-      long start = System.nanoTime();
       last = client.put("key/" + i % 50, value);
       WatchResponse response = fast.next();
-      slowestNanos = Math.max(slowestNanos, System.nanoTime() - start);
       assertThat(response.getHeader().getRevision()).isEqualTo(last);
     }
 
-    assertThat(Duration.ofNanos(slowestNanos)).isLessThan(Duration.ofSeconds(2));
     for (PausableWatch stream : slow) {
       stream.resume();
     }

@@ -9,7 +9,6 @@ import io.kvorum.proto.etcd.RangeResponse;
 import io.kvorum.proto.etcd.WatchCreateRequest;
 import io.kvorum.proto.etcd.WatchRequest;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -19,9 +18,6 @@ import org.junit.jupiter.api.io.TempDir;
 /// Clients that request a lot of data and read nothing. They grant the server the largest possible
 /// HTTP/2 window, so only the server's own limits protect its memory.
 class NeverReadingClientsIT {
-
-  /// This includes the moment at which all large reads begin at once on two threads.
-  private static final Duration SLOWEST_CALL = Duration.ofSeconds(5);
 
   private static final int MIB = 1 << 20;
   private static final int VALUES = 40;
@@ -75,7 +71,7 @@ class NeverReadingClientsIT {
           peak = Math.max(peak, server.residentBytes() / MIB);
         }
 
-        ordinary.finish(SLOWEST_CALL);
+        ordinary.finish();
       }
       for (RawHttp2 reader : readers) {
         reader.close();

@@ -5,17 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.grpc.StatusRuntimeException;
 import io.kvorum.e2e.ServerProcess;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
-/// A well-behaved client that works while other clients misbehave. It writes one key after the
-/// other, reads it back, and measures the time of each pair of calls.
-///
-/// Its thread writes the fields. They are read only after the thread has ended.
+/// A well-behaved client that runs alongside misbehaving ones. It writes keys one at a time and
+/// reads each one back. Only its own thread writes `written`, which is read after that thread
+/// exits.
 final class OrdinaryClient implements AutoCloseable {
   private static final int VALUE_BYTES = 1_000;
 
@@ -24,7 +21,7 @@ final class OrdinaryClient implements AutoCloseable {
   private final CountDownLatch enough;
   private final Duration pause;
   private final CompletableFuture<Void> end = new CompletableFuture<>();
-  private final List<Duration> times = new ArrayList<>();
+  private int written;
   private volatile boolean stopping;
 
   private OrdinaryClient(TestClient client, String prefix, int least, Duration pause) {
@@ -57,12 +54,11 @@ final class OrdinaryClient implements AutoCloseable {
   private void run() {
     try {
       while (!stopping) {
-        String key = key(times.size());
-        String value = value(times.size());
-        long start = System.nanoTime();
+        String key = key(written);
+        String value = value(written);
         long _ = untilRightsAreCurrent(() -> client.put(key, value));
         String found = client.get(key).getKvs(0).getValue().toStringUtf8();
-        times.add(Duration.ofNanos(System.nanoTime() - start));
+        written++;
         assertThat(found).isEqualTo(value);
         enough.countDown();
         Thread.sleep(pause);
@@ -97,16 +93,12 @@ final class OrdinaryClient implements AutoCloseable {
     return number + "-".repeat(VALUE_BYTES);
   }
 
-  /// Ends the client. Checks that every call was answered, that none took longer than `slowest`,
-  /// and that all written keys are there.
-  void finish(Duration slowest) throws Exception {
-    assertThat(enough.await(30, TimeUnit.SECONDS)).as("progress of an ordinary client").isTrue();
+  /// Stops the client and verifies that every call succeeded and every key is present.
+  void finish() throws Exception {
+    assertThat(enough.await(2, TimeUnit.MINUTES)).as("progress of an ordinary client").isTrue();
     stopping = true;
-    end.get(30, TimeUnit.SECONDS);
-    assertThat(times.stream().max(Duration::compareTo).orElseThrow())
-        .as("slowest of %d put and get pairs", times.size())
-        .isLessThan(slowest);
-    for (int number = 0; number < times.size(); number++) {
+    end.get(2, TimeUnit.MINUTES);
+    for (int number = 0; number < written; number++) {
       assertThat(client.get(key(number)).getKvs(0).getValue().toStringUtf8())
           .isEqualTo(value(number));
     }

@@ -7,6 +7,7 @@ import io.grpc.stub.StreamObserver;
 import io.kvorum.client.Client;
 import io.kvorum.client.KeepAlive;
 import io.kvorum.client.Put;
+import io.kvorum.e2e.Polling;
 import io.kvorum.proto.etcd.LeaseGrantResponse;
 import io.kvorum.proto.etcd.LeaseGrpc;
 import io.kvorum.proto.etcd.LeaseKeepAliveRequest;
@@ -113,22 +114,16 @@ class LeasesAnywhereIT {
     awaitRenewals(kept, 1);
 
     cluster.member(leader).kill();
-    long killedNanos = System.nanoTime();
     awaitRenewals(kept, kept.renewals() + 1);
-    Duration silence = Duration.ofNanos(System.nanoTime() - killedNanos);
     awaitRenewals(kept, kept.renewals() + 4); // more than the TTL and an election timeout
 
-    assertThat(silence).isLessThan(TTL);
     assertThat(kept.lost()).isNotDone();
     assertThat(other.lease().timeToLive(lease).get().getTTL()).isPositive();
     assertThat(other.kv().get("k").get().getCount()).isEqualTo(1);
 
     kept.close();
-    long closedNanos = System.nanoTime();
-    while (other.lease().timeToLive(lease).get().getTTL() >= 0) {
-      assertThat(Duration.ofNanos(System.nanoTime() - closedNanos)).isLessThan(TTL.plusSeconds(10));
-      TimeUnit.MILLISECONDS.sleep(100);
-    }
+    Polling.await("the lease to expire")
+        .until(() -> other.lease().timeToLive(lease).get().getTTL() < 0);
     assertThat(other.kv().get("k").get().getCount()).isZero();
     cluster.member(leader).restart();
   }

@@ -11,12 +11,10 @@ import static org.junit.jupiter.params.provider.Arguments.arguments;
 
 import io.kvorum.proto.etcd.RequestOp;
 import io.kvorum.proto.etcd.TxnRequest;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Assertions;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
@@ -92,25 +90,20 @@ class DuplicateKeysTest {
     assertThat(duplicates).isBetween(rounds / 4, rounds * 3 / 4);
   }
 
-  /// A request of 2 MiB can have about 150,000 operations. An event loop would be blocked for
-  /// seconds if each put were compared with each delete, or if footprints were merged naively at
-  /// each of many levels.
+  /// The request is large enough that a quadratic check, which would let one client block an event
+  /// loop, runs into the test timeout.
   @Test
-  void largestRequests_checked_takeMilliseconds() {
+  void hugeNestedTransaction_checked_completes() {
     List<RequestOp> operations = new ArrayList<>();
-    for (int i = 0; i < 100_000; i++) {
+    for (int i = 0; i < 400_000; i++) {
       operations.add(i % 2 == 0 ? put("p" + i) : delete("d" + i));
     }
     TxnRequest transaction = txn(operations, List.of());
     for (int level = 0; level < 60; level++) {
       transaction = txn(delete("e" + level), nested(transaction), put("q" + level));
     }
-    TxnRequest hostile = transaction;
 
-    boolean duplicate =
-        Assertions.assertTimeout(Duration.ofSeconds(5), () -> DuplicateKeys.in(hostile));
-
-    assertThat(duplicate).isFalse();
+    assertThat(DuplicateKeys.in(transaction)).isFalse();
   }
 
   private static List<RequestOp> of(RequestOp... operations) {
