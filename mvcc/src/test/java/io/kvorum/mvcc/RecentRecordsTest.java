@@ -16,11 +16,11 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.SplittableRandom;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
@@ -105,9 +105,10 @@ class RecentRecordsTest {
     int keys = 40;
     long last = 400_000;
     AtomicLong head = new AtomicLong();
+    AtomicLong seeds = new AtomicLong();
     Callable<Long> reader =
         () -> {
-          ThreadLocalRandom random = ThreadLocalRandom.current();
+          SplittableRandom random = new SplittableRandom(seeds.incrementAndGet());
           long found = 0;
           while (head.get() < last) {
             int key = random.nextInt(keys);

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import io.grpc.ManagedChannel;
 import io.kvorum.e2e.PowerFailure;
 import io.kvorum.e2e.Processes;
+import io.kvorum.e2e.Seeds;
 import io.kvorum.e2e.ServerProcess;
 import io.kvorum.proto.etcd.HashKVRequest;
 import io.kvorum.proto.etcd.HashKVResponse;
@@ -18,7 +19,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
@@ -33,8 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// run, and `-Dkvorum.ledger=FILE` appends the result to a file.
 class CrashIT {
   private static final int KILLS = Integer.getInteger("kvorum.kills", 4);
-  private static final long SEED =
-      Long.getLong("kvorum.seed", ThreadLocalRandom.current().nextLong());
+  private static final long SEED = Seeds.forThisRun();
   private static final int WRITERS = 6;
 
   private final SplittableRandom random = new SplittableRandom(SEED);

@@ -73,7 +73,7 @@ class DifferentialIT {
     }
   }
 
-  /// Uses a seed that follows from the commit, or the one of `-Dkvorum.seed`.
+  /// The seed is fixed by default and rotates in soak runs.
   @Test
   void newSeed_wholeScript_answersAsEtcd() throws Exception {
     try (ServerPair servers = ServerPair.start()) {

@@ -33,7 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// | `kvorum.hostile.attacks` | comma-separated names of [Attack]s | all |
 /// | `kvorum.hostile.users` | comma-separated names of the attackers' [User]s | all three |
 /// | `kvorum.hostile.electionTimeout` | in milliseconds | 3000 |
-/// | `kvorum.seed` | see [Seeds] | from the commit |
+/// | `kvorum.seed` | see [Seeds] | fixed |
 @EnabledOnOs(OS.LINUX)
 class HostileSoakIT {
   private static final int MEMORY_MIB = 512;

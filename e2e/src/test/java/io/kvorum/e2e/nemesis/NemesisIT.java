@@ -16,9 +16,8 @@ import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/// Tests clusters under faults. `-Dkvorum.nemesis.runs` sets the number of runs,
-/// `-Dkvorum.nemesis.seconds` the duration of each, and `-Dkvorum.seed` the first seed, which
-/// otherwise follows from the commit.
+/// Runs clusters under injected faults. `-Dkvorum.nemesis.runs` sets the number of runs,
+/// `-Dkvorum.nemesis.seconds` the duration of each, and `-Dkvorum.seed` the first seed.
 class NemesisIT {
   private static final int RUNS = Integer.getInteger("kvorum.nemesis.runs", 1);
   private static final int SECONDS = Integer.getInteger("kvorum.nemesis.seconds", 20);

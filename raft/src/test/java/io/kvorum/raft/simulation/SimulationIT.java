@@ -7,11 +7,11 @@ import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/// A limited part of what `raft/sim` does. The property `kvorum.sim.seconds` says how long new
-/// seeds are run, and `kvorum.sim.base` from which seed they are derived.
+/// A short version of `raft/sim`. `-Dkvorum.sim.seeds` sets the number of random scenarios, and
+/// `-Dkvorum.seed` the seed from which they are derived.
 class SimulationIT {
-  private static final long SECONDS = Long.getLong("kvorum.sim.seconds", 5);
-  private static final long BASE = Long.getLong("kvorum.sim.base", 1);
+  private static final long SEEDS = Long.getLong("kvorum.sim.seeds", 40);
+  private static final long BASE = Long.getLong("kvorum.seed", 1);
   private static final long STEPS = 20_000;
 
   /// After this many events, every situation has occurred, on all seeds tried.
@@ -30,11 +30,10 @@ class SimulationIT {
           0xeb99a7122d56beddL); // a commit in a message of an earlier term was ignored
 
   @Test
-  void newSeeds_runForSomeTime_breakNoInvariantAndReachEverySituation() {
+  void randomScenarios_simulated_breakNoInvariantAndReachEverySituation() {
     Campaign campaign = new Campaign();
-    long endNanos = System.nanoTime() + SECONDS * 1_000_000_000L;
 
-    campaign.run(BASE, seed -> Scenario.swarm(seed, STEPS), () -> System.nanoTime() < endNanos);
+    campaign.run(BASE, seed -> Scenario.swarm(seed, STEPS), () -> campaign.seeds() < SEEDS);
 
     assertNothingFound(campaign);
     if (campaign.events() >= ENOUGH_EVENTS) {
