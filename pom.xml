@@ -83,6 +83,7 @@
     <surefire.version>3.6.1</surefire.version>
     <toolchains-plugin.version>3.2.0</toolchains-plugin.version>
     <shade-plugin.version>3.6.2</shade-plugin.version>
+    <jacoco.version>0.8.16</jacoco.version>
     <jar-plugin.version>3.4.2</jar-plugin.version>
     <resources-plugin.version>3.3.1</resources-plugin.version>
     <clean-plugin.version>3.4.1</clean-plugin.version>
@@ -92,6 +93,13 @@
 
     <!-- Tests end before the code that C2 makes pays off: without it, they need two thirds of the CPU time. -->
     <test.jvm.args>-XX:TieredStopAtLevel=1 -Xmx1g --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</test.jvm.args>
+    <!-- JaCoCo puts its agent here. -->
+    <argLine/>
+    <!-- The JUnit tags that Failsafe leaves out. The profiles ci and soak shorten the list. -->
+    <test.excluded.tags>slow,soak</test.excluded.tags>
+    <!-- Lets -Dtest and -Dit.test work together with -am. -->
+    <surefire.failIfNoSpecifiedTests>false</surefire.failIfNoSpecifiedTests>
+    <failsafe.failIfNoSpecifiedTests>false</failsafe.failIfNoSpecifiedTests>
   </properties>
 
   <dependencyManagement>
@@ -360,9 +368,35 @@
           <artifactId>maven-surefire-plugin</artifactId>
           <version>${surefire.version}</version>
           <configuration>
-            <argLine>${test.jvm.args}</argLine>
+            <argLine>@{argLine} ${test.jvm.args}</argLine>
             <trimStackTrace>false</trimStackTrace>
+            <systemPropertyVariables>
+              <junit.jupiter.execution.timeout.default>3m</junit.jupiter.execution.timeout.default>
+              <kvorum.root>${maven.multiModuleProjectDirectory}</kvorum.root>
+            </systemPropertyVariables>
+            <!-- JUnit can only interrupt a test. This stops one that ignores the interrupt. -->
+            <forkedProcessTimeoutInSeconds>1200</forkedProcessTimeoutInSeconds>
           </configuration>
+        </plugin>
+        <plugin>
+          <groupId>org.apache.maven.plugins</groupId>
+          <artifactId>maven-failsafe-plugin</artifactId>
+          <version>${surefire.version}</version>
+          <configuration>
+            <argLine>@{argLine} ${test.jvm.args}</argLine>
+            <trimStackTrace>false</trimStackTrace>
+            <excludedGroups>${test.excluded.tags}</excludedGroups>
+            <systemPropertyVariables>
+              <junit.jupiter.execution.timeout.default>10m</junit.jupiter.execution.timeout.default>
+              <kvorum.root>${maven.multiModuleProjectDirectory}</kvorum.root>
+            </systemPropertyVariables>
+            <forkedProcessTimeoutInSeconds>4800</forkedProcessTimeoutInSeconds>
+          </configuration>
+        </plugin>
+        <plugin>
+          <groupId>org.jacoco</groupId>
+          <artifactId>jacoco-maven-plugin</artifactId>
+          <version>${jacoco.version}</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
@@ -422,11 +456,89 @@
         </plugin>
       </plugins>
     </pluginManagement>
+    <plugins>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-failsafe-plugin</artifactId>
+        <executions>
+          <execution>
+            <goals>
+              <goal>integration-test</goal>
+              <goal>verify</goal>
+            </goals>
+          </execution>
+        </executions>
+      </plugin>
+    </plugins>
   </build>
 
   <profiles>
-    <!-- Static analysis, format, and the search for JDK 25. The launcher builds without them, for who only wants to run it:
-         with -Dunchecked, Maven itself runs on JDK 25 and compiles in its own process. -->
+    <!-- The integration tests tagged "slow", on top of the default ones. .ci/run uses this profile. -->
+    <profile>
+      <id>ci</id>
+      <properties>
+        <test.excluded.tags>soak</test.excluded.tags>
+      </properties>
+    </profile>
+    <!-- Every test, with larger workloads and a new seed. The modules raft and e2e add their mutants. -->
+    <profile>
+      <id>soak</id>
+      <properties>
+        <test.excluded.tags/>
+        <mutants.skip>false</mutants.skip>
+        <maven.build.timestamp.format>yyyyMMddHHmmss</maven.build.timestamp.format>
+      </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-failsafe-plugin</artifactId>
+            <configuration>
+              <!-- A -D option on the command line overrides any of these. -->
+              <systemPropertyVariables>
+                <junit.jupiter.execution.timeout.default>12h</junit.jupiter.execution.timeout.default>
+                <kvorum.seed>${maven.build.timestamp}</kvorum.seed>
+                <kvorum.changes>20000</kvorum.changes>
+                <kvorum.requests>10000</kvorum.requests>
+                <kvorum.sim.seeds>1000</kvorum.sim.seeds>
+                <kvorum.nemesis.runs>3</kvorum.nemesis.runs>
+                <kvorum.nemesis.seconds>60</kvorum.nemesis.seconds>
+              </systemPropertyVariables>
+              <forkedProcessTimeoutInSeconds>0</forkedProcessTimeoutInSeconds>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <!-- Writes a JaCoCo report for all modules to target/coverage. -->
+    <profile>
+      <id>coverage</id>
+      <modules>
+        <module>.mvn/coverage</module>
+      </modules>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.jacoco</groupId>
+            <artifactId>jacoco-maven-plugin</artifactId>
+            <executions>
+              <execution>
+                <goals>
+                  <goal>prepare-agent</goal>
+                </goals>
+                <configuration>
+                  <includes>
+                    <include>io.kvorum.*</include>
+                  </includes>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <!-- JDK selection, lint, static analysis, and the format and dependency checks. The launcher skips them with
+         -Dunchecked, which requires Maven itself to run on JDK 25. -->
     <profile>
       <id>checks</id>
       <activation>
@@ -447,38 +559,9 @@
                   <!-- javac ends before the code that C2 makes pays off: without it, a build needs half the CPU time. -->
                   <arg>-J-XX:TieredStopAtLevel=1</arg>
                   <arg>-J-XX:+UseSerialGC</arg>
-                  <arg>-XDcompilePolicy=simple</arg>
-                  <arg>--should-stop=ifError=FLOW</arg>
-                  <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
                   <arg>-Xlint:all,-serial,-processing</arg>
                   <arg>-Werror</arg>
-                  <arg>-Xplugin:ErrorProne -XepExcludedPaths:.*/generated-sources/.* -Xep:MissingBraces:ERROR -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=true</arg>
-                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</arg>
-                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.code=ALL-UNNAMED</arg>
-                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.comp=ALL-UNNAMED</arg>
-                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED</arg>
-                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.main=ALL-UNNAMED</arg>
-                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.model=ALL-UNNAMED</arg>
-                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.parser=ALL-UNNAMED</arg>
-                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.processing=ALL-UNNAMED</arg>
-                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.tree=ALL-UNNAMED</arg>
-                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.util=ALL-UNNAMED</arg>
-                  <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.code=ALL-UNNAMED</arg>
-                  <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.comp=ALL-UNNAMED</arg>
-                  <arg>-J--sun-misc-unsafe-memory-access=allow</arg>
                 </compilerArgs>
-                <annotationProcessorPaths>
-                  <path>
-                    <groupId>com.google.errorprone</groupId>
-                    <artifactId>error_prone_core</artifactId>
-                    <version>${error-prone.version}</version>
-                  </path>
-                  <path>
-                    <groupId>com.uber.nullaway</groupId>
-                    <artifactId>nullaway</artifactId>
-                    <version>${nullaway.version}</version>
-                  </path>
-                </annotationProcessorPaths>
               </configuration>
             </plugin>
           </plugins>
@@ -497,6 +580,61 @@
                   <version>[25,26)</version>
                   <!-- Else nothing is selected when Maven runs on such a JDK itself, and `java` comes from the path. -->
                   <useJdk>Never</useJdk>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <!-- Error Prone and NullAway are several times slower than javac, so mvn test skips them. They run in mvn verify,
+               as one extra compilation of each module's main and test sources whose output is not used. -->
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-compiler-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>static-analysis</id>
+                <phase>pre-integration-test</phase>
+                <goals>
+                  <goal>testCompile</goal>
+                </goals>
+                <configuration>
+                  <compileSourceRoots>
+                    <root>${project.build.sourceDirectory}</root>
+                    <root>${project.build.testSourceDirectory}</root>
+                  </compileSourceRoots>
+                  <outputDirectory>${project.build.directory}/static-analysis</outputDirectory>
+                  <proc>none</proc>
+                  <compilerArgs combine.children="append">
+                    <arg>-XDcompilePolicy=simple</arg>
+                    <arg>--should-stop=ifError=FLOW</arg>
+                    <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
+                    <!-- UnnamedVariable is off because Java 21, which the libraries target, has no unnamed variables. -->
+                    <arg>-Xplugin:ErrorProne -Xep:UnnamedVariable:OFF -Xep:MissingBraces:ERROR -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=true</arg>
+                    <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</arg>
+                    <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.code=ALL-UNNAMED</arg>
+                    <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.comp=ALL-UNNAMED</arg>
+                    <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED</arg>
+                    <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.main=ALL-UNNAMED</arg>
+                    <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.model=ALL-UNNAMED</arg>
+                    <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.parser=ALL-UNNAMED</arg>
+                    <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.processing=ALL-UNNAMED</arg>
+                    <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.tree=ALL-UNNAMED</arg>
+                    <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.util=ALL-UNNAMED</arg>
+                    <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.code=ALL-UNNAMED</arg>
+                    <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.comp=ALL-UNNAMED</arg>
+                    <arg>-J--sun-misc-unsafe-memory-access=allow</arg>
+                  </compilerArgs>
+                  <annotationProcessorPaths>
+                    <path>
+                      <groupId>com.google.errorprone</groupId>
+                      <artifactId>error_prone_core</artifactId>
+                      <version>${error-prone.version}</version>
+                    </path>
+                    <path>
+                      <groupId>com.uber.nullaway</groupId>
+                      <artifactId>nullaway</artifactId>
+                      <version>${nullaway.version}</version>
+                    </path>
+                  </annotationProcessorPaths>
                 </configuration>
               </execution>
             </executions>

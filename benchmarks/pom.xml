@@ -143,22 +143,6 @@
 
   <build>
     <plugins>
-      <!-- One test starts the packaged server, so the tests run after the phase `package`. -->
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-surefire-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>default-test</id>
-            <phase>integration-test</phase>
-          </execution>
-        </executions>
-        <configuration>
-          <systemPropertyVariables>
-            <kvorum.root>${maven.multiModuleProjectDirectory}</kvorum.root>
-          </systemPropertyVariables>
-        </configuration>
-      </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-compiler-plugin</artifactId>

@@ -252,7 +252,7 @@
     <plugins>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-surefire-plugin</artifactId>
+        <artifactId>maven-failsafe-plugin</artifactId>
         <configuration>
           <!-- Many of these tests wait, and no other module is built meanwhile. -->
           <forkCount>2</forkCount>

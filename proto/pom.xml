@@ -74,7 +74,7 @@
           </execution>
         </executions>
       </plugin>
-      <!-- The main code is generated, so lints and Error Prone do not check it. -->
+      <!-- The main code is generated, so it is not linted. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-compiler-plugin</artifactId>
@@ -86,7 +86,6 @@
               <compilerArgs combine.self="override">
                 <arg>-Xlint:none</arg>
               </compilerArgs>
-              <annotationProcessorPaths combine.self="override"/>
             </configuration>
           </execution>
         </executions>

@@ -14,14 +14,12 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -29,7 +27,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 /// Runs `./kvorum` in a fresh checkout, with scripts in place of Maven and the JDK. The script for
 /// Maven waits for a line in the named pipe `go`, and writes its begin and its end to the file
 /// `story`.
-@Timeout(value = 10, unit = TimeUnit.MINUTES)
 class LauncherIT {
   private static final Path ROOT = Path.of(System.getProperty("kvorum.root", "."));
   private static final List<String> TOOLS =

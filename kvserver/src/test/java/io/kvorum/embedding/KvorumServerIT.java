@@ -14,11 +14,9 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Uses the public API from outside its package, as an application would.
-@Timeout(300)
 class KvorumServerIT {
   @TempDir private Path directory;
 

@@ -22,11 +22,12 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /// The memory bounds must hold without the JVM flags and system properties of `kvorum server`.
+@Tag("slow")
 class PlainJvmMemoryIT {
   private static final int VALUES = 12;
   private static final ByteString VALUE = ByteString.copyFrom(new byte[1 << 20]);
@@ -37,7 +38,6 @@ class PlainJvmMemoryIT {
 
   /// The responses add up to more than the JVM's heap, and more than its direct memory.
   @Test
-  @Timeout(300)
   void smallJvm_slowConsumersRequestMoreThanItsMemory_keepsServing() throws Exception {
     Path log = directory.resolve("log");
     Process process =

@@ -38,11 +38,9 @@ import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Admission control of a whole member, as its clients see it.
-@Timeout(120)
 class ClientAdmissionIT {
   private static final PutRequest LARGE_PUT =
       PutRequest.newBuilder()

@@ -14,11 +14,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Host names that Go accepts and the JDK's URI parser and TLS stack do not.
-@Timeout(300)
 class HostNamesIT {
   private static final String FIRST = "app_etcd_1";
   private static final String SECOND = "app_etcd_2.app_default";

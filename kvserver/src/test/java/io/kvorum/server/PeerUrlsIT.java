@@ -22,11 +22,9 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Clusters whose members have encrypted peer URLs, or such at which nobody can connect to them.
-@Timeout(300)
 class PeerUrlsIT {
   @TempDir private Path directory;
   private final Map<EmbeddedMember, KvorumServer> running = new HashMap<>();

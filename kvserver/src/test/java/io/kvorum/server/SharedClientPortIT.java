@@ -15,11 +15,9 @@ import java.time.Duration;
 import java.util.List;
 import javax.net.SocketFactory;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /// An `http` and an `https` client URL with the same address.
-@Timeout(300)
 class SharedClientPortIT {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
 

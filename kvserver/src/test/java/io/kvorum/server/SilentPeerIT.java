@@ -26,13 +26,11 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.LinkedBlockingQueue;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
 /// Starting next to peers that accept connections and never respond, like a TCP proxy whose backend
 /// is not up yet.
-@Timeout(120)
 class SilentPeerIT {
   @TempDir private Path directory;
 

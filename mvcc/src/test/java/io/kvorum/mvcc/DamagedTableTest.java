@@ -18,11 +18,9 @@ import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Flips a bit in table files, and checks that the store reports it whoever finds it (decision 41).
-@Timeout(120)
 class DamagedTableTest {
   private static final String VALUE = "this value gets damaged";
 

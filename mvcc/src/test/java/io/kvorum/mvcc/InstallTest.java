@@ -24,12 +24,10 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Installs the checkpoint of a store that is ahead into one that is behind, also while the latter
 /// is read.
-@Timeout(120)
 class InstallTest {
   @TempDir private Path directory;
   private TestStore ahead;

@@ -9,6 +9,7 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
@@ -16,6 +17,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /// Runs every load against a server for one second. The server must answer all its requests, and
 /// the load must understand the answers.
+@Tag("slow")
 class LoadsIT {
   private static final Keys KEYS = Keys.of(1_000);
   private static final Values VALUES = new Values(256);

@@ -10,7 +10,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 class DnsCacheIT {
@@ -18,7 +17,6 @@ class DnsCacheIT {
 
   /// Forks a JVM, because the resolver and its cache policy are fixed at the first lookup.
   @Test
-  @Timeout(300)
   void serverProcess_peerNameAppearsAndMoves_seesEachChangeAtOnce(@TempDir Path directory)
       throws Exception {
     Path hosts = Files.writeString(directory.resolve("hosts"), "127.0.0.1 localhost\n");

@@ -5,10 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.nio.file.Path;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
+@Tag("slow")
 class GcWatchdogIT {
   private final GcWatchdog watchdog = new GcWatchdog();
 
@@ -28,7 +29,6 @@ class GcWatchdogIT {
   }
 
   @Test
-  @Timeout(300)
   void runningMember_heapAlmostFullOfLiveObjects_logsWhyAndExits(@TempDir Path directory)
       throws Exception {
     Path output = directory.resolve("output");

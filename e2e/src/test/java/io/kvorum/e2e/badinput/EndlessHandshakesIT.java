@@ -6,10 +6,12 @@ import io.kvorum.e2e.StalledHandshakes;
 import io.kvorum.e2e.TestCertificateAuthority;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Begins many TLS handshakes and never ends them, as in etcd's advisory GHSA-6vch-q96h-7gc3.
+@Tag("slow")
 class EndlessHandshakesIT {
   private static final int HANDSHAKES = 1_000;
   private static final int NEW_CLIENTS = 5;

@@ -12,11 +12,13 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Sends malformed JSON, headers and WebSocket frames to the gateway of a member; see [FuzzRun].
 /// Whatever the JSON is, there must be an answer, or an error that says what is wrong.
+@Tag("soak")
 class FuzzedGatewayIT {
   private static final int SECONDS = FuzzRun.seconds(3);
 

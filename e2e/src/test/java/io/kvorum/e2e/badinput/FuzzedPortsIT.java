@@ -13,11 +13,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import javax.net.ssl.SSLContext;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Sends malformed input to all ports of two members, of which one demands TLS and certificates;
 /// see [FuzzRun].
+@Tag("soak")
 class FuzzedPortsIT {
   private static final int SECONDS = FuzzRun.seconds(10);
 

@@ -52,12 +52,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Sends malformed tokens, and malformed requests about users, to two members: one issues simple
 /// tokens, the other one signed tokens. Meanwhile, an ordinary user works on both. Neither member
 /// may crash, let a stranger in, or log a secret. [FuzzRun] has the settings.
+@Tag("soak")
 class FuzzedUsersIT {
   private static final int SECONDS = FuzzRun.seconds(3);
   private static final long SEED = FuzzRun.SEED;

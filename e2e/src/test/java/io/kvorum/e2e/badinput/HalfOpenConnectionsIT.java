@@ -17,11 +17,13 @@ import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.Deque;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Opens connections that never send a request: they send nothing, or stop in the middle of the
 /// connection preface.
+@Tag("soak")
 class HalfOpenConnectionsIT {
   private static final int CONNECTIONS = 10_000;
   private static final int SOURCE_ADDRESSES = 8;

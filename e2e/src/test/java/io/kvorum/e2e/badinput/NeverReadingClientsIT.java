@@ -12,11 +12,13 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Clients that request a lot of data and read nothing. They grant the server the largest possible
 /// HTTP/2 window, so only the server's own limits protect its memory.
+@Tag("slow")
 class NeverReadingClientsIT {
 
   private static final int MIB = 1 << 20;

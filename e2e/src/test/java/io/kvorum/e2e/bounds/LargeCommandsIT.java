@@ -28,6 +28,7 @@ import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -36,6 +37,7 @@ import org.junit.jupiter.api.io.TempDir;
 ///
 /// `-Dkvorum.large.keys` sets the number of keys, and `-Dkvorum.large.rounds` adds a comparison
 /// with etcd. `docs/evidence/soak.md` has results.
+@Tag("slow")
 class LargeCommandsIT {
   private static final int KEYS = Integer.getInteger("kvorum.large.keys", 100_000);
   private static final int ROUNDS = Integer.getInteger("kvorum.large.rounds", 0);

@@ -10,11 +10,13 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Deletes all keys of a prefix at once while clients watch them. The events of a single watcher
 /// would not fit into the server's heap (decision 20).
+@Tag("slow")
 class LargeDeleteWatchIT {
   private static final int READERS = 4;
   private static final SmallKeys KEYS = new SmallKeys("registry/pods/namespace/", 200_000);

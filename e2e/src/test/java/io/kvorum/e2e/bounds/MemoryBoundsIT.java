@@ -19,6 +19,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -26,6 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 ///
 /// The data is written once. Each test starts a new server on it, so that no test profits from
 /// memory that an earlier one has already claimed.
+@Tag("slow")
 class MemoryBoundsIT {
   private static final long MIB = 1 << 20;
   private static final long STREAM_BOUND_BYTES = 256 * MIB;
@@ -50,11 +52,13 @@ class MemoryBoundsIT {
   }
 
   @Test
+  @Tag("soak")
   void oneGibStreamed_clientReadsAtOnce_memoryRisesByAtMost256Mib() throws Exception {
     assertStreamIsBounded("normal", AT_ONCE);
   }
 
   @Test
+  @Tag("soak")
   void oneGibStreamed_clientReadsSlowly_memoryRisesByAtMost256Mib() throws Exception {
     assertStreamIsBounded("slow", SLOWLY);
   }
@@ -90,6 +94,7 @@ class MemoryBoundsIT {
   }
 
   @Test
+  @Tag("soak")
   void tenRangesOf200Mib_askedAtOnce_queueWithinTheReadBudget() throws Exception {
     try (ServerProcess server =
         ServerProcess.kvorum(directory, "--kvorum-read-memory-bytes=" + READ_BUDGET_BYTES)) {

@@ -9,10 +9,12 @@ import io.kvorum.proto.etcd.RangeResponse;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Reads pages of a large range. Each response also counts the keys that follow the page.
+@Tag("slow")
 class PageCostIT {
   private static final int PAGE = 500;
   private static final SmallKeys MANY = new SmallKeys("many/", 300_000);

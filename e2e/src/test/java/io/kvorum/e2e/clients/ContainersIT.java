@@ -21,6 +21,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.testcontainers.DockerClientFactory;
@@ -28,6 +29,7 @@ import org.testcontainers.containers.Network;
 import org.testcontainers.lifecycle.Startables;
 
 /// Runs the image in a container engine, as users do.
+@Tag("slow")
 class ContainersIT {
   private static final Duration PATIENCE = Duration.ofMinutes(3);
   private static final long SMALL_MEMORY_BYTES = 256L << 20;
@@ -193,6 +195,7 @@ class ContainersIT {
 
   /// The kernel kills a process that needs more memory than its container has.
   @Test
+  @Tag("soak")
   void manyKeys_writtenWithLittleMemory_areAllThere() throws Exception {
     int keys = 200_000;
     byte[] value = new byte[1024];

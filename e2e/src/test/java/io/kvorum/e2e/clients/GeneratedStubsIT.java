@@ -9,11 +9,13 @@ import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Clients in other languages can be generated from `proto/`. They are tried on a server without
 /// TLS, and on one that demands certificates.
+@Tag("slow")
 class GeneratedStubsIT {
   private static final TestCertificateAuthority AUTHORITY =
       new TestCertificateAuthority("authority");

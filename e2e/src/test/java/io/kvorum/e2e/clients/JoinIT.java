@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -78,6 +79,7 @@ class JoinIT {
   }
 
   @Test
+  @Tag("slow")
   void twoJoinAtOnce_oneIsKilledOnItsWay_bothVote_andLeaveInOrder() throws Exception {
     ServerProcess first = start("n0");
     first.awaitHealthy();

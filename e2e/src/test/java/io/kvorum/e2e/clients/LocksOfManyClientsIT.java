@@ -23,10 +23,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Go's client, which etcdctl uses, our client, and the service `Lock` exclude each other.
+@Tag("slow")
 class LocksOfManyClientsIT {
   private static final Duration PATIENCE = Duration.ofMinutes(2);
 

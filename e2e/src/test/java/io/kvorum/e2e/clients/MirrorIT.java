@@ -35,6 +35,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -73,6 +74,7 @@ class MirrorIT {
   }
 
   @Test
+  @Tag("slow")
   void sourceUnderLoad_withBreaksAndRestartsOfEverything_isCopiedWithoutLossOrRepetition()
       throws Exception {
     try (TcpProxy toSource = before(source);

@@ -8,6 +8,7 @@ import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedClass;
@@ -98,6 +99,7 @@ class SameOutputIT {
   }
 
   @Test
+  @Tag("slow")
   void transactions_readFromTheInput_lookTheSame() throws Exception {
     String txn =
         """
@@ -129,6 +131,7 @@ class SameOutputIT {
   }
 
   @Test
+  @Tag("slow")
   void leases_fromGrantToRevoke_lookTheSame() throws Exception {
     both.learn("lease", GRANTED, "lease", "grant", "3000");
     both.learn("second", GRANTED, "lease", "grant", "6000", "-w=json");
@@ -164,6 +167,7 @@ class SameOutputIT {
   }
 
   @Test
+  @Tag("slow")
   void members_listedAndChanged_lookTheSame() throws Exception {
     inAllForms("member", "list");
     inAllForms("member", "list", "--hex");
@@ -191,6 +195,7 @@ class SameOutputIT {
   }
 
   @Test
+  @Tag("slow")
   void users_rolesAndPermissions_lookTheSame() throws Exception {
     inAllForms("auth", "status");
     both.compare("auth", "enable");
@@ -247,6 +252,7 @@ class SameOutputIT {
   }
 
   @Test
+  @Tag("slow")
   void endpointsAndAlarms_asked_lookTheSame() throws Exception {
     inAllForms("endpoint", "health");
     inAllForms("endpoint", "status");
@@ -279,6 +285,7 @@ class SameOutputIT {
   }
 
   @Test
+  @Tag("slow")
   void watches_ofPastChanges_lookTheSame() throws Exception {
     String untilLast =
         "echo $ETCD_WATCH_REVISION $ETCD_WATCH_EVENT_TYPE $ETCD_WATCH_KEY $ETCD_WATCH_VALUE;"
@@ -302,6 +309,7 @@ class SameOutputIT {
   }
 
   @Test
+  @Tag("slow")
   void locksAndElections_heldAndLeft_lookTheSame() throws Exception {
     both.compare("lock", "l", "--", "sh", "-c", "echo $ETCD_LOCK_KEY $ETCD_LOCK_REV; exit 3");
     both.compare("lock", "l", "true");
@@ -328,6 +336,7 @@ class SameOutputIT {
   }
 
   @Test
+  @Tag("slow")
   void wordsThatMakeNoSense_refused_lookTheSame() throws Exception {
     both.compare("get");
     both.compare("get", "a", "b", "--prefix");

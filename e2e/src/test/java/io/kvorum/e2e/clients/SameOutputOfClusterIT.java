@@ -11,11 +11,13 @@ import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Compares the output of `kvorum ctl` and etcdctl for commands that ask several members. Both ask
 /// the same cluster, one after the other.
+@Tag("slow")
 class SameOutputOfClusterIT {
   private static final int SIZE = 3;
 

@@ -29,11 +29,13 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Connects to the peer ports of a running cluster in ways that must be refused. The logs must give
 /// the reason, and the cluster must keep its leader and its term.
+@Tag("slow")
 class BadPeersIT {
   private static final Duration PATIENCE = Duration.ofMinutes(2);
   private static final int HUGE_BYTES = 100 << 20;

@@ -25,11 +25,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Replaces the certificate files of a running cluster and of its clients.
 /// `-Dkvorum.renewal.rounds` sets how often.
+@Tag("slow")
 class CertificateRenewalIT {
   private static final int ROUNDS = Integer.getInteger("kvorum.renewal.rounds", 2);
   private static final Duration PATIENCE = Duration.ofMinutes(1);

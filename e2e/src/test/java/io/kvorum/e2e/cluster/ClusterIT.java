@@ -13,11 +13,13 @@ import java.time.Duration;
 import java.util.concurrent.CompletionException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Tests the simulated network with three members of etcd: only the connections that the test cuts
 /// are cut.
+@Tag("soak")
 class ClusterIT {
   private static final Duration ENOUGH = Duration.ofMinutes(2);
   private static final Duration TOO_SHORT = Duration.ofSeconds(3);

@@ -18,6 +18,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -122,6 +123,7 @@ class DiscoveryIT {
 
   @ParameterizedTest
   @EnumSource
+  @Tag("slow")
   void discoveryService_bringsTheFirstMembersTogether_andRefusesTheRest(ServerKind kind)
       throws Exception {
     assumeTrue(

@@ -27,6 +27,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -217,6 +218,7 @@ class ForceNewClusterIT {
   }
 
   @Test
+  @Tag("slow")
   void oldMembers_comingBack_areToldThatTheyWereRemoved_andDisturbNobody() throws Exception {
     Acknowledged written = writeAndLoseTwo();
     survivor.restart(FORCE);

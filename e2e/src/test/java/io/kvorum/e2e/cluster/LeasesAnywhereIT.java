@@ -23,6 +23,7 @@ import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -104,6 +105,7 @@ class LeasesAnywhereIT {
   }
 
   @Test
+  @Tag("slow")
   void leaderKilled_leaseKeptAliveElsewhereLives_andEndsWhenItsClientStops() throws Exception {
     int leader = leader();
     Client keeper = clients.get((leader + 1) % MEMBERS);

@@ -6,11 +6,13 @@ import com.google.protobuf.ByteString;
 import io.kvorum.proto.etcd.PutRequest;
 import io.kvorum.proto.etcd.RangeRequest;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// A request that one member has accepted must reach all members, even if it is longer than a frame
 /// between members, and longer than the others would accept from a client.
+@Tag("soak")
 class LongEntriesIT {
   /// Longer than a frame, which has 16 MiB.
   private static final int VALUE_BYTES = 17 << 20;

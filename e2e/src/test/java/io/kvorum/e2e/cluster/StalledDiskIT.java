@@ -12,10 +12,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Hangs the syncs of a real leader (decision 40).
+@Tag("slow")
 class StalledDiskIT {
   private static final Duration TIMEOUT = Duration.ofMinutes(2);
   private static final Duration TTL = Duration.ofSeconds(15);

@@ -12,10 +12,12 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Turns TLS on in a running cluster, for clients and between members, one member at a time.
+@Tag("soak")
 class TlsSwitchOverIT {
   private static final int CLIENTS = 2;
 

@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.stream.Stream;
 import javax.tools.ToolProvider;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -60,6 +61,7 @@ class UpgradeIT {
   }
 
   @Test
+  @Tag("slow")
   void membersReplacedOneByOneUnderLoad_noCallFails_levelRisesAfterTheLast() throws Exception {
     try (Cluster cluster = Cluster.start(directory, CHECKS)) {
       List<ClusterMember> order = new ArrayList<>(cluster.followers());

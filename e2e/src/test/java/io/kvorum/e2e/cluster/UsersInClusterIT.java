@@ -33,6 +33,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -113,6 +114,7 @@ class UsersInClusterIT {
   /// refused its clients, decided otherwise about writes than the others, and could not end leases
   /// when it led (etcd 13205, 14571, 14648).
   @Test
+  @Tag("soak")
   void usersChange_whileMembersRestart_allMembersKnowThemAndDecideAlike() throws Exception {
     ClusterMember leader = leader();
     ClusterMember behind =

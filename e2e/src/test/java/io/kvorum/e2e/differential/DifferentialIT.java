@@ -9,6 +9,7 @@ import io.kvorum.e2e.Seeds;
 import io.kvorum.e2e.differential.LeaseScript.Ids;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -60,6 +61,7 @@ class DifferentialIT {
   /// These seeds never change, so their scripts are compared again after every change of the code.
   @ParameterizedTest
   @CsvSource({"2, BY_CLIENT, 8000", "3, BY_SERVER, 4000"})
+  @Tag("slow")
   void fixedSeed_wholeScript_answersAsEtcd(long seed, Ids leaseIds, int requests) throws Exception {
     try (ServerPair servers = ServerPair.start()) {
       DifferentialRun run = new DifferentialRun(seed, leaseIds, servers);
@@ -88,6 +90,7 @@ class DifferentialIT {
 
   /// Compares with the etcd of Debian. Many clients and scripts were written for its version.
   @Test
+  @Tag("soak")
   void etcd34_wholeScript_answersAlikeBesideWhatChangedSince() throws Exception {
     assumeTrue(Processes.find("etcd").isPresent(), "install etcd-server");
     try (ServerPair servers = ServerPair.start(Program.ETCD_3_4, Program.KVORUM)) {
@@ -106,6 +109,7 @@ class DifferentialIT {
 
   /// The comparison must not report differences between two equal servers.
   @Test
+  @Tag("slow")
   void twoEtcds_sameScript_doNotDiffer() throws Exception {
     try (ServerPair servers = ServerPair.start(Program.ETCD, Program.ETCD)) {
       DifferentialRun run = new DifferentialRun(Seeds.forThisRun(), Ids.BY_CLIENT, servers);

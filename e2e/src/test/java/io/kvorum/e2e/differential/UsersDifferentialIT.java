@@ -34,6 +34,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -60,6 +61,7 @@ class UsersDifferentialIT {
   }
 
   @Test
+  @Tag("slow")
   void requestsOfSeveralUsers_sentToBoth_getEqualAnswers() throws Exception {
     assertThat(compare(5_000, "simple"))
         .as("the script meets different cases")

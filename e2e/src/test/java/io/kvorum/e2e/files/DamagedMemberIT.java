@@ -32,11 +32,9 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Flips a bit in the table files of a member, which must then stop and say why (decision 41).
-@Timeout(300)
 class DamagedMemberIT {
   private static final Duration LIMIT = Duration.ofSeconds(60);
   private static final String VALUE = "this value gets damaged";

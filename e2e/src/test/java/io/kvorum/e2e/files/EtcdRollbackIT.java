@@ -16,11 +16,9 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Starts etcd on the directories of a member, as the rollback of an image does (decision 41).
-@Timeout(300)
 class EtcdRollbackIT {
   @TempDir private Path directory;
 

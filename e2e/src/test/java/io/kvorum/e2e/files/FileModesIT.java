@@ -16,11 +16,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Checks the modes of everything that a member and a restore create (decision 41).
-@Timeout(300)
 class FileModesIT {
   private static final Path ROOT = Path.of(System.getProperty("kvorum.root", "."));
 

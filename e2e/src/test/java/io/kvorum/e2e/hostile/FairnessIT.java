@@ -10,14 +10,14 @@ import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /// One user's bulk requests do not hold up another user's keep-alives, small reads or bulk reads.
-@Timeout(300)
+@Tag("soak")
 class FairnessIT {
   @TempDir private Path directory;
   private Testbed testbed;

@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledOnOs;
@@ -35,6 +36,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// | `kvorum.hostile.electionTimeout` | in milliseconds | 3000 |
 /// | `kvorum.seed` | see [Seeds] | fixed |
 @EnabledOnOs(OS.LINUX)
+@Tag("soak")
 class HostileSoakIT {
   private static final int MEMORY_MIB = 512;
   private static final int ATTACKS_PER_ROUND = 3;

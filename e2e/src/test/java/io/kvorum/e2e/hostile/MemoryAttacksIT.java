@@ -18,8 +18,8 @@ import io.kvorum.proto.etcd.RangeResponse;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -27,7 +27,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// No client can make a member run out of memory, or claim the memory that others need.
-@Timeout(300)
+@Tag("slow")
 class MemoryAttacksIT {
   private static final Options SMALL_MEMBER = Options.of(1, 512);
   private static final int HELM_CHART_MEMORY_MIB = 1_024;
@@ -81,6 +81,7 @@ class MemoryAttacksIT {
 
   @ParameterizedTest
   @CsvSource({"NO_ROLES, LEASE_KEYS", "PERMITTED, UNREAD_LEASE_KEYS"})
+  @Tag("soak")
   void keysOfALargeLease_listedThousandsOfTimes_harmNobody(User user, Attack attack)
       throws Exception {
     try (Testbed testbed = Testbed.start(directory, SMALL_MEMBER, Dataset.LEASED_KEYS)) {
@@ -90,6 +91,7 @@ class MemoryAttacksIT {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
+  @Tag("soak")
   void keysLargerThanTheHeapInTotal_deletedAtOnce_memberKeepsServing(boolean byRevoke)
       throws Exception {
     try (Testbed testbed = Testbed.start(directory, SMALL_MEMBER);

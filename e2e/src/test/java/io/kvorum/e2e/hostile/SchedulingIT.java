@@ -18,15 +18,15 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /// CPU-intensive work runs at normal priority. A thread with a lower one starves on a busy host,
 /// and then stalls the whole JVM at the next safepoint.
-@Timeout(300)
+@Tag("slow")
 class SchedulingIT {
   @TempDir private Path directory;
 

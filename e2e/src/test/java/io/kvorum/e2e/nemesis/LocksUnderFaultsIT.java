@@ -28,6 +28,7 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -37,6 +38,7 @@ import org.junit.jupiter.api.io.TempDir;
 ///
 /// `-Dkvorum.locks.seconds` sets how long there are faults, `-Dkvorum.seed` repeats the random
 /// choices of a run, and `-Dkvorum.ledger=FILE` appends the result to a file.
+@Tag("soak")
 class LocksUnderFaultsIT {
   private static final int SECONDS = Integer.getInteger("kvorum.locks.seconds", 10);
   private static final long SEED = Seeds.forThisRun();

@@ -14,10 +14,12 @@ import java.util.Deque;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// Runs clusters under injected faults. `-Dkvorum.nemesis.runs` sets the number of runs,
 /// `-Dkvorum.nemesis.seconds` the duration of each, and `-Dkvorum.seed` the first seed.
+@Tag("slow")
 class NemesisIT {
   private static final int RUNS = Integer.getInteger("kvorum.nemesis.runs", 1);
   private static final int SECONDS = Integer.getInteger("kvorum.nemesis.seconds", 20);
@@ -35,6 +37,7 @@ class NemesisIT {
 
   /// The checks must not report violations for a correct server.
   @Test
+  @Tag("soak")
   void etcdUnderFaults_isFoundToKeepItsPromises() throws Exception {
     assumeTrue(EtcdBinaries.find("etcd").isPresent(), EtcdBinaries.SKIP_REASON);
 

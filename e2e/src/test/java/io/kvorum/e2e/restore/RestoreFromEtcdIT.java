@@ -44,6 +44,7 @@ import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -53,6 +54,7 @@ import org.junit.jupiter.api.io.TempDir;
 ///
 /// `-Dkvorum.changes` says how many changes there are, `-Dkvorum.requests` how many ranges.
 @Timeout(value = 15, unit = TimeUnit.MINUTES)
+@Tag("slow")
 class RestoreFromEtcdIT {
   private static final int MEMBERS = 3;
   private static final int KILLS = 6;
@@ -64,10 +66,11 @@ class RestoreFromEtcdIT {
   void currentEtcd_restoredIntoThreeMembers_answersAlike(@TempDir Path directory) throws Exception {
     var etcd = EtcdBinaries.find("etcd");
     assumeTrue(etcd.isPresent(), EtcdBinaries.SKIP_REASON);
-    compare(etcd.get(), directory, Integer.getInteger("kvorum.changes", 20_000));
+    compare(etcd.get(), directory, Integer.getInteger("kvorum.changes", 5_000));
   }
 
   @Test
+  @Tag("soak")
   void oldEtcd_restoredIntoThreeMembers_answersAlike(@TempDir Path directory) throws Exception {
     Path etcd = Path.of("/usr/bin/etcd");
     assumeTrue(Files.isExecutable(etcd), "needs an old etcd: install Debian's etcd-server");

@@ -20,13 +20,11 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// Starts Kvorum on directories that etcdutl or etcd has written (decision 45).
-@Timeout(300)
 class EtcdImportIT {
   private static final String LOG = "0000000000000000-0000000000000000.wal";
 

@@ -7,12 +7,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kvorum.e2e.cluster.Cluster;
 import io.kvorum.e2e.cluster.ClusterMember;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /// A follower was down for a while, in a cluster whose members keep a long log.
-@Timeout(600)
+@Tag("slow")
 class LongLogIT {
   /// Together these writes are more than the 16 MiB of the log that members keep in memory.
   private static final int WRITES = 250;

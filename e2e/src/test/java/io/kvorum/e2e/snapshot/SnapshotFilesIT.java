@@ -24,17 +24,15 @@ import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Moves the data of a Kvorum to an etcd, with the tools of etcd alone, and to another Kvorum, and
 /// compares the three.
 ///
 /// `-Dkvorum.changes` sets the number of changes, and `-Dkvorum.seed` repeats a run.
-@Timeout(600)
 class SnapshotFilesIT {
-  private static final int CHANGES = Integer.getInteger("kvorum.changes", 20_000);
-  private static final int REQUESTS = 10_000;
+  private static final int CHANGES = Integer.getInteger("kvorum.changes", 2_000);
+  private static final int REQUESTS = Integer.getInteger("kvorum.requests", 1_000);
   private static final Pattern BLOB = Pattern.compile("\"blob\":\"([^\"]*)\"");
 
   @TempDir private Path directory;

@@ -26,6 +26,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -143,6 +144,7 @@ class SnapshotIT {
   }
 
   @Test
+  @Tag("slow")
   void followerPaused_historyCompactedMeanwhile_theWatchIsCancelledAsCompacted() throws Exception {
     BlockingQueue<WatchResponse> responses = watchFollower();
     follower.pause();
@@ -163,6 +165,7 @@ class SnapshotIT {
   }
 
   @Test
+  @Tag("slow")
   void receiverKilled_duringTheTransfer_startsAgainAndCatchesUp() throws Exception {
     long last = loadWithoutFollower();
     for (int round = 0; round < 3; round++) {
@@ -178,6 +181,7 @@ class SnapshotIT {
   }
 
   @Test
+  @Tag("slow")
   void senderKilled_duringTheTransfer_theFollowerGetsItFromTheNextLeader() throws Exception {
     long last = loadWithoutFollower();
     ClusterMember leader = cluster.leader();

@@ -6,9 +6,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
-@Timeout(60)
 class ClientEventLoopTest {
   private final NettyEventLoops loops = NettyEventLoops.start(1);
   private final ClientEventLoop loop = (ClientEventLoop) loops.group().next();

@@ -15,10 +15,8 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-@Timeout(120)
 class PeerPageIT {
   /// Longer than the timeout of the tests, so that only the peer's response can end a request.
   private static final Duration TIMEOUT = Duration.ofHours(1);

@@ -15,10 +15,8 @@ import io.kvorum.raft.log.FaultyFiles.Operation;
 import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /// Work that the thread `log` leaves to other threads, which are real ones here (raft-W8).
-@Timeout(20)
 class BackgroundWorkTest {
   private static final int MIB = 1 << 20;
   private static final LogOptions THREADED =

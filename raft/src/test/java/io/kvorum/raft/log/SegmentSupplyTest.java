@@ -6,10 +6,8 @@ import io.kvorum.raft.log.FaultyFiles.Operation;
 import io.kvorum.raft.log.SegmentSupply.Blank;
 import java.io.IOException;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /// How the next segment is prepared while the log fills the current one (raft-W6, raft-W11).
-@Timeout(20)
 class SegmentSupplyTest {
   private static final int MIB = 1 << 20;
   private static final LogOptions OPTIONS = LogFixture.OPTIONS.withSegmentBytes(4 * MIB);

@@ -27,13 +27,12 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Snapshots over real sockets (raft-S3). Member 2 receives on its peer port. Member 1 connects to
 /// it through a relay that cuts the connection.
-@Timeout(120)
 class SnapshotSocketIT {
   private static final Map<String, byte[]> STATE =
       Map.of("CURRENT", bytes(250), "empty", new byte[0], "table-1.sst", bytes(7));
@@ -94,6 +93,7 @@ class SnapshotSocketIT {
   }
 
   @Test
+  @Tag("slow")
   void connectionCut_atEachByte_isResumedUntilTheSnapshotIsComplete() throws Exception {
     relay.cutAfter(Long.MAX_VALUE);
     assertThat(members.deliver()).isEqualTo(Delivery.DELIVERED);

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kvorum.raft.simulation.Profile.Preset;
 import java.util.List;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// A short version of `raft/sim`. `-Dkvorum.sim.seeds` sets the number of random scenarios, and
@@ -42,6 +43,7 @@ class SimulationIT {
   }
 
   @Test
+  @Tag("slow")
   void worldsOfOneKind_someSeeds_breakNoInvariant() {
     Campaign campaign = new Campaign();
 

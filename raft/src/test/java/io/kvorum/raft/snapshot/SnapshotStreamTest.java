@@ -35,14 +35,12 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /// Sender and receiver over connections that do what the test says (raft-S2, raft-S3, raft-S8,
 /// raft-S9).
-@Timeout(60)
 class SnapshotStreamTest {
   /// Begin, 3 chunks and an end, an end, 1 chunk and an end.
   private static final int MESSAGES = 8;

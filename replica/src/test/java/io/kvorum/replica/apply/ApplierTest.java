@@ -46,14 +46,12 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Named;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /// Tests the real thread `apply` with entries and requests. The log commits every proposal
 /// immediately.
-@Timeout(30)
 class ApplierTest {
   private static final MemberId MEMBER_5 = new MemberId(5);
   private static final long TERM = 3;
