@@ -37,14 +37,6 @@
     </dependency>
     <dependency>
       <groupId>io.kvorum</groupId>
-      <artifactId>kvorum-backup</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.kvorum</groupId>
-      <artifactId>kvorum-server</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.kvorum</groupId>
       <artifactId>kvorum-e2e</artifactId>
     </dependency>
     <dependency>
@@ -92,6 +84,13 @@
     <dependency>
       <groupId>io.netty</groupId>
       <artifactId>netty-transport-native-epoll</artifactId>
+      <classifier>linux-x86_64</classifier>
+      <scope>runtime</scope>
+    </dependency>
+    <!-- Native TLS for the load generator. -->
+    <dependency>
+      <groupId>io.netty</groupId>
+      <artifactId>netty-tcnative-boringssl-static</artifactId>
       <classifier>linux-x86_64</classifier>
       <scope>runtime</scope>
     </dependency>
