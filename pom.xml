@@ -604,6 +604,8 @@
                   <outputDirectory>${project.build.directory}/static-analysis</outputDirectory>
                   <proc>none</proc>
                   <compilerArgs combine.children="append">
+                    <!-- A module without tests has no test-classes directory. -->
+                    <arg>-Xlint:-path</arg>
                     <arg>-XDcompilePolicy=simple</arg>
                     <arg>--should-stop=ifError=FLOW</arg>
                     <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
