@@ -35,7 +35,7 @@ public final class CommandRunner {
   /// Runs the command that `arguments` select, and returns its exit code.
   public static int run(CommandTree tree, CommandHost host, List<String> arguments) {
     try (CommandContext context = new CommandContext(host)) {
-      return new CommandRunner(context).run(tree.create(context), arguments);
+      return new CommandRunner(context).run(tree.create(context, arguments), arguments);
     }
   }
 

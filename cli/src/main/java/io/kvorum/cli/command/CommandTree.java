@@ -1,8 +1,9 @@
 package io.kvorum.cli.command;
 
+import java.util.List;
 import picocli.CommandLine;
 
-/// Creates a program's root command with all of its subcommands.
+/// Creates a program's root command with the subcommands that `arguments` may select.
 public interface CommandTree {
-  CommandLine create(CommandContext context);
+  CommandLine create(CommandContext context, List<String> arguments);
 }

@@ -4,6 +4,8 @@ import io.kvorum.cli.command.CommandContext;
 import io.kvorum.cli.command.CommandMain;
 import io.kvorum.cli.mirror.MirrorCommand;
 import io.kvorum.cli.snapshot.SaveCommand;
+import java.util.List;
+import java.util.Objects;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ScopeType;
@@ -23,30 +25,54 @@ public final class Ctl {
     CommandMain.runAndExit(Ctl::commands, arguments);
   }
 
-  static CommandLine commands(CommandContext context) {
-    return new CommandLine(new Ctl())
-        .addSubcommand(new GetCommand(context))
-        .addSubcommand(new PutCommand(context))
-        .addSubcommand(new DelCommand(context))
-        .addSubcommand(new TransactionCommand(context))
-        .addSubcommand(new CompactionCommand(context))
-        .addSubcommand(new WatchCommand(context))
-        .addSubcommand(new LeaseCommand(context))
-        .addSubcommand(new LockCommand(context))
-        .addSubcommand(new ElectCommand(context))
-        .addSubcommand(new MemberCommand(context))
-        .addSubcommand(new MoveLeaderCommand(context))
-        .addSubcommand(new LeaveCommand(context))
-        .addSubcommand(new EndpointCommand(context))
-        .addSubcommand(new AlarmCommand(context))
-        .addSubcommand(new DefragCommand(context))
-        .addSubcommand(new CommandLine(new SnapshotGroup()).addSubcommand(new SaveCommand(context)))
-        .addSubcommand(new MirrorCommand(context))
-        .addSubcommand(new AuthCommand(context))
-        .addSubcommand(new UserCommand(context))
-        .addSubcommand(new RoleCommand(context))
-        .addSubcommand(new VersionCommand(context))
-        .addSubcommand(new CompletionCommand());
+  /// Builds the command tree. Reflecting over every command takes longer than running one, so the
+  /// tree holds only the requested command if the arguments name it unambiguously.
+  static CommandLine commands(CommandContext context, List<String> arguments) {
+    List<Object> all =
+        List.of(
+            new GetCommand(context),
+            new PutCommand(context),
+            new DelCommand(context),
+            new TransactionCommand(context),
+            new CompactionCommand(context),
+            new WatchCommand(context),
+            new LeaseCommand(context),
+            new LockCommand(context),
+            new ElectCommand(context),
+            new MemberCommand(context),
+            new MoveLeaderCommand(context),
+            new LeaveCommand(context),
+            new EndpointCommand(context),
+            new AlarmCommand(context),
+            new DefragCommand(context),
+            new SnapshotGroup(),
+            new MirrorCommand(context),
+            new AuthCommand(context),
+            new UserCommand(context),
+            new RoleCommand(context),
+            new VersionCommand(context),
+            new CompletionCommand());
+    String requested =
+        arguments.stream()
+            .dropWhile(word -> word.startsWith("--") && word.contains("="))
+            .findFirst()
+            .orElse("");
+    List<Object> named = all.stream().filter(command -> nameOf(command).equals(requested)).toList();
+    boolean needsAll = named.isEmpty() || named.getFirst() instanceof CompletionCommand;
+
+    CommandLine root = new CommandLine(new Ctl());
+    for (Object command : needsAll ? all : named) {
+      CommandLine subcommand = new CommandLine(command);
+      if (command instanceof SnapshotGroup) {
+        subcommand.addSubcommand(new SaveCommand(context));
+      }
+      root.addSubcommand(subcommand);
+    }
+    return root;
+  }
+
+  private static String nameOf(Object command) {
+    return Objects.requireNonNull(command.getClass().getAnnotation(Command.class)).name();
   }
 
   @Command(name = "snapshot", description = "Save a snapshot. See also 'kvorum snapshot'.")

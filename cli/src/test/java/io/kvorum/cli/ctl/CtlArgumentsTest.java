@@ -125,6 +125,7 @@ class CtlArgumentsTest {
   @ValueSource(
       strings = {
         "--endpoints=n1:1 user add a:b",
+        "--endpoints n1:1 user add a:b",
         "user --endpoints n1:1 add a:b",
         "user add a:b --endpoints=n1:1,n2:2"
       })
