@@ -5,8 +5,8 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.zip.CRC32C;
 
-/// Reads a whole backup, and so finds out whether it can be restored. It needs no more memory for a
-/// large one.
+/// Verifies that a backup can be restored by reading it in full. Memory use does not depend on the
+/// backup's size.
 public final class BackupCheck {
   private final BackupFile file;
   private final long compacted;
@@ -21,10 +21,9 @@ public final class BackupCheck {
     this.order = new ChangeOrder(compacted);
   }
 
-  /// Checks a file: its digest, the tree of its pages, and the order of all changes. Returns what
-  /// it contains.
+  /// Verifies a file's digest, page tree and revision order, and returns a summary of its contents.
   ///
-  /// @throws DamagedBackup if it is damaged; the message says where
+  /// @throws DamagedBackup if the file is corrupt; the message gives the location
   public static BackupFacts of(Path path, DigestRule rule) throws IOException {
     try (BackupFile file = BackupFile.open(path, rule)) {
       file.requireDigest();
@@ -49,8 +48,7 @@ public final class BackupCheck {
         revision, keys, file.bytes(), (int) hash.getValue(), file.storageVersion());
   }
 
-  /// Counts live keys without remembering them. Up to the compacted revision there is one row for
-  /// each.
+  /// Counts live keys without storing them. Up to the compacted revision, there is one row per key.
   private void count(StoredChange change) {
     revision = change.at().main();
     boolean isCompacted = revision <= compacted;

@@ -26,14 +26,14 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 
-/// Writes the content of a checkpoint as the buckets of a backup (spec/snapshot-file.md §3). Used
-/// by one thread.
+/// Writes the contents of a checkpoint as the buckets of a backup (spec/snapshot-file.md §3). Not
+/// thread-safe.
 final class BackupContent {
   private static final int REVISION_BYTES = 2 * Long.BYTES + 1;
   private static final ByteString REMOVED = ByteString.copyFromUtf8("removed");
   private static final long MILLIS_PER_SECOND = 1000;
 
-  // The fields of leasepb.Lease.
+  // Field numbers of leasepb.Lease.
   private static final int LEASE_ID = 1;
   private static final int LEASE_TTL = 2;
   private static final int LEASE_REMAINING_TTL = 3;
@@ -53,12 +53,12 @@ final class BackupContent {
     this.file = file;
   }
 
-  /// The version of the storage format; empty until the cluster has one.
+  /// Returns the storage version, or an empty string if the cluster does not have one yet.
   String version() {
     return cluster.version().map(ClusterVersion::getClusterVersion).orElse("");
   }
 
-  /// Writes all buckets. The same checkpoint always leads to the same bytes.
+  /// Writes all buckets. The output is deterministic for a given checkpoint.
   BoltWriter.Head write() throws IOException {
     for (Bucket bucket : Bucket.values()) {
       switch (bucket) {
@@ -106,7 +106,7 @@ final class BackupContent {
     file.put(number(lease.id()), value.toByteString());
   }
 
-  /// The rows of a small bucket.
+  /// Returns the rows of a small bucket.
   private SortedMap<ByteString, ByteString> rows(Bucket bucket) {
     SortedMap<ByteString, ByteString> rows = new TreeMap<>(KeyOrder.KEY_ORDER);
     switch (bucket) {
@@ -160,7 +160,7 @@ final class BackupContent {
     }
   }
 
-  /// The voters and learners, as Raft's configuration in JSON.
+  /// Returns the voters and learners as Raft's `ConfState` in JSON.
   private String configuration() {
     String learners = ids(true);
     return "{\"voters\":[%s],%s\"auto_leave\":false}"

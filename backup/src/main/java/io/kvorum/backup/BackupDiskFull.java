@@ -2,7 +2,7 @@ package io.kvorum.backup;
 
 import java.io.IOException;
 
-/// The disk that a backup is written to has too little free space for it.
+/// Thrown when the target disk does not have enough free space for a backup.
 final class BackupDiskFull extends IOException {
   private final long missingBytes;
 
@@ -11,7 +11,7 @@ final class BackupDiskFull extends IOException {
     this.missingBytes = missingBytes;
   }
 
-  /// A lower bound of the space that must be freed before another attempt can succeed.
+  /// Returns a lower bound on the space that must be freed before a retry can succeed.
   long missingBytes() {
     return missingBytes;
   }

@@ -1,13 +1,12 @@
 package io.kvorum.backup;
 
-/// What a complete backup contains.
+/// A summary of a complete backup.
 ///
-/// @param revision the newest revision in it
-/// @param keys the keys that are not deleted, as `etcdutl snapshot status` counts them. If a
-///   compaction ran when the file was written, old versions that it had not removed yet may count,
-///   too
-/// @param bytes the length of the file, without the digest that follows it on the wire
-/// @param hash CRC-32C over all names of buckets, keys and values, as `etcdutl snapshot status`
-///   prints it
-/// @param version the storage version, such as `3.7.0`; empty in files of old releases
+/// @param revision the latest revision in the backup
+/// @param keys the number of live keys, as counted by `etcdutl snapshot status`. If a compaction
+///   was in progress when the file was written, this can include old versions not yet removed
+/// @param bytes the file size, excluding the trailing digest
+/// @param hash the CRC-32C of all bucket names, keys and values, as printed by `etcdutl snapshot
+///   status`
+/// @param version the storage version, such as `3.7.0`; empty in files from old releases
 public record BackupFacts(long revision, long keys, long bytes, int hash, String version) {}

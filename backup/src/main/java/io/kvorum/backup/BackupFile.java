@@ -22,14 +22,15 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.zip.CRC32C;
 
-/// An open backup of Kvorum or etcd (spec/snapshot-file.md). Any thread may read it.
+/// An open Kvorum or etcd backup file (spec/snapshot-file.md). Reads are thread-safe.
 ///
-/// Whatever its bytes are, reading it either works or throws [DamagedBackup].
+/// The contents are untrusted: for any input, a read either succeeds or throws [DamagedBackup].
 public final class BackupFile implements AutoCloseable {
   private static final int DIGEST_BYTES = 32;
-  private static final int SECTOR_BYTES = 512; // the file without the digest is a multiple of it
+  private static final int SECTOR_BYTES = 512; // the size without the digest is a multiple of this
   private static final int PIECE_BYTES = 256 << 10;
-  private static final long SMALL_BYTES = 16 << 20; // checked before this costs a thread
+  private static final long SMALL_BYTES =
+      16 << 20; // smaller files are checked on the calling thread
 
   private final CompletableFuture<Void> digest;
   private final BoltFile database;
@@ -42,19 +43,19 @@ public final class BackupFile implements AutoCloseable {
     while (names.next()) {
       String name = new String(names.key(), StandardCharsets.ISO_8859_1);
       if (!names.isBucket()) {
-        throw new DamagedBackup("there is a value in the place of a bucket");
+        throw new DamagedBackup("expected a bucket but found a value");
       }
       buckets.put(name, names.value());
     }
     if (!buckets.containsKey(nameOf(Bucket.KEY)) || !buckets.containsKey(nameOf(Bucket.META))) {
-      throw new DamagedBackup("the file is a database, but no backup of etcd or Kvorum");
+      throw new DamagedBackup("the file is a database, but not an etcd or Kvorum backup");
     }
   }
 
-  /// Opens a backup, and starts to check its digest as the rule says. [#requireDigest] waits for
+  /// Opens a backup and starts verifying its digest according to `rule`. [#requireDigest] waits for
   /// the result.
   ///
-  /// @throws DamagedBackup if it cannot be used; the messages about the digest are etcd's
+  /// @throws DamagedBackup if the file is unusable; digest errors use etcd's messages
   public static BackupFile open(Path path, DigestRule rule) throws IOException {
     FileChannel file = FileChannel.open(path, StandardOpenOption.READ);
     CompletableFuture<Void> digest = CompletableFuture.completedFuture(null);
@@ -73,7 +74,7 @@ public final class BackupFile implements AutoCloseable {
       return new BackupFile(digest, BoltFile.in(file, bytes));
     } catch (Throwable failure) {
       file.close();
-      join(digest); // a wrong digest explains everything else
+      join(digest); // a digest mismatch would be the root cause
       throw failure;
     }
   }
@@ -103,10 +104,10 @@ public final class BackupFile implements AutoCloseable {
     }
   }
 
-  /// Waits until the digest is checked. Whoever finds other damages should report a wrong digest
-  /// instead, because it explains them.
+  /// Waits for digest verification to complete. Callers that detect other corruption should report
+  /// a digest mismatch instead, since it is the root cause.
   ///
-  /// @throws DamagedBackup if it does not fit
+  /// @throws DamagedBackup if the digest does not match
   public void requireDigest() throws IOException {
     join(digest);
   }
@@ -126,11 +127,11 @@ public final class BackupFile implements AutoCloseable {
     }
   }
 
-  /// Fills a buffer from this position on, and prepares it to be read.
+  /// Fills the buffer from the given file position and flips it.
   private static void read(FileChannel file, ByteBuffer piece, long at) throws IOException {
     while (piece.hasRemaining()) {
       if (file.read(piece, at + piece.position()) < 0) {
-        throw new DamagedBackup("the file has become shorter while it was read");
+        throw new DamagedBackup("the file was truncated while being read");
       }
     }
     piece.flip();
@@ -144,7 +145,7 @@ public final class BackupFile implements AutoCloseable {
     }
   }
 
-  /// Writes bytes as Go prints them: `[7 0 255]`.
+  /// Formats bytes the way Go does: `[7 0 255]`.
   private static String decimal(byte[] bytes) {
     List<String> numbers = new ArrayList<>();
     for (byte each : bytes) {
@@ -153,32 +154,32 @@ public final class BackupFile implements AutoCloseable {
     return "[" + String.join(" ", numbers) + "]";
   }
 
-  /// The name of a bucket as [#buckets] has it.
+  /// Returns a bucket's name as it appears in [#buckets].
   static String nameOf(Bucket bucket) {
     return new String(bucket.key(), StandardCharsets.ISO_8859_1);
   }
 
-  /// The size of the database, without the digest and what a copied file may have behind it.
+  /// Returns the database size, excluding the digest and any trailing bytes in a copied file.
   public long bytes() {
     return database.pages() * database.pageBytes();
   }
 
-  /// The names of all buckets in their order, one byte per character.
+  /// Returns all bucket names in order, one byte per character.
   List<String> buckets() {
     return List.copyOf(buckets.keySet());
   }
 
-  /// The rows of the bucket `key`.
+  /// Returns a cursor over the `key` bucket.
   BoltRows changes() throws DamagedBackup {
     return rows(nameOf(Bucket.KEY));
   }
 
-  /// Those of its rows that are in every `step`th page.
+  /// Returns a cursor over every `step`th page of the `key` bucket.
   BoltRows someChanges(int step) throws DamagedBackup {
     return rows(nameOf(Bucket.KEY), step);
   }
 
-  /// The rows of an existing bucket.
+  /// Returns a cursor over an existing bucket.
   BoltRows rows(String bucket) throws DamagedBackup {
     return rows(bucket, 1);
   }
@@ -186,18 +187,19 @@ public final class BackupFile implements AutoCloseable {
   private BoltRows rows(String bucket, int step) throws DamagedBackup {
     byte[] described = buckets.get(bucket);
     if (described == null) {
-      throw new DamagedBackup("there is no bucket " + bucket);
+      throw new DamagedBackup("missing bucket " + bucket);
     }
     return BoltRows.of(database, described, step);
   }
 
-  /// Takes the rows of a bucket.
+  /// Receives the rows of a bucket.
   @FunctionalInterface
   interface RowReader {
     void take(byte[] key, byte[] value) throws DamagedBackup;
   }
 
-  /// Reads a whole bucket. Old releases do not write all buckets, and missing ones count as empty.
+  /// Iterates over a bucket. Old releases do not write all buckets, so a missing one is treated as
+  /// empty.
   void forEach(Bucket bucket, RowReader reader) throws DamagedBackup {
     if (buckets.containsKey(nameOf(bucket))) {
       BoltRows rows = rows(nameOf(bucket));
@@ -207,7 +209,7 @@ public final class BackupFile implements AutoCloseable {
     }
   }
 
-  /// The value of a key with this name; empty if there is none.
+  /// Returns the value of the named key, or an empty array if it is absent.
   byte[] value(Bucket bucket, String name) throws DamagedBackup {
     byte[] wanted = name.getBytes(StandardCharsets.US_ASCII);
     byte[][] found = {{}};
@@ -221,7 +223,7 @@ public final class BackupFile implements AutoCloseable {
     return found[0];
   }
 
-  /// Decodes a message, which shares the bytes.
+  /// Parses a message that aliases `bytes`.
   static <T> T parse(byte[] bytes, Parser<T> parser) throws DamagedBackup {
     CodedInputStream in = UnsafeByteOperations.unsafeWrap(bytes).newCodedInput();
     in.enableAliasing(true);
@@ -234,8 +236,8 @@ public final class BackupFile implements AutoCloseable {
     }
   }
 
-  /// The compacted revision; −1 if there was no compaction. One that has begun counts, although it
-  /// may not have removed all old versions yet.
+  /// Returns the compacted revision, or −1 if there has been no compaction. A scheduled compaction
+  /// counts even if it has not removed all old versions yet.
   public long compactedRevision() throws DamagedBackup {
     long compacted = -1;
     for (String name : List.of("scheduledCompactRev", "finishedCompactRev")) {
@@ -247,20 +249,20 @@ public final class BackupFile implements AutoCloseable {
     return compacted;
   }
 
-  /// The newest revision; 1 in an empty store.
+  /// Returns the latest revision, which is 1 for an empty store.
   public long newestRevision() throws DamagedBackup {
     byte[] last = changes().lastKey();
     long newest = last.length == 0 ? 1 : StoredChange.revisionOf(last).main();
     return Math.max(newest, compactedRevision());
   }
 
-  /// The storage version, such as `3.7.0`; empty in files of old releases.
+  /// Returns the storage version, such as `3.7.0`; empty in files from old releases.
   String storageVersion() throws DamagedBackup {
     return new String(value(Bucket.META, "storageVersion"), StandardCharsets.ISO_8859_1);
   }
 
-  /// Identifies the state that a restore creates from this file; never 0 (decision 45). It covers
-  /// nothing that etcdutl rewrites when it restores a file.
+  /// Returns a non-zero fingerprint of the state restored from this file (decision 45). It excludes
+  /// everything that etcdutl rewrites during a restore.
   ///
   /// @param compacted the compacted revision of the restored store
   public long fingerprint(long compacted) throws DamagedBackup {

@@ -21,10 +21,11 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/// The backups that one member keeps in a directory.
+/// Manages one member's backups in a directory.
 ///
-/// They are called `n1-20261222T011935Z-4711.db`, after the member, the time in UTC, and the newest
-/// revision. Several members may use the same directory. Files with other names are never touched.
+/// Files are named after the member, the UTC time and the latest revision, as in
+/// `n1-20261222T011935Z-4711.db`. Several members can share a directory. Files with other names are
+/// never touched.
 public final class BackupFiles {
   private static final DateTimeFormatter TIME =
       DateTimeFormatter.ofPattern("uuuuMMdd'T'HHmmssX", Locale.ROOT).withZone(ZoneOffset.UTC);
@@ -34,7 +35,7 @@ public final class BackupFiles {
   private final int kept;
   private final Pattern names;
 
-  /// @param kept how many backups there may be before the oldest is deleted
+  /// @param kept the number of backups to retain
   public BackupFiles(Path directory, String member, int kept) {
     this.directory = directory;
     this.member = member.replaceAll("[^A-Za-z0-9._-]", "_");
@@ -45,8 +46,8 @@ public final class BackupFiles {
   /// A complete backup.
   public record Backup(Path file, Instant writtenAt, long bytes) {}
 
-  /// Returns the path for a backup that is not complete yet. There is no such file, but the
-  /// directory exists.
+  /// Returns the temporary path for an in-progress backup. On return, the directory exists and the
+  /// file does not.
   Path draft() throws IOException {
     PrivateFiles.createDirectories(directory);
     Path draft = directory.resolve(member + ".db.part");
@@ -54,7 +55,8 @@ public final class BackupFiles {
     return draft;
   }
 
-  /// Gives a complete backup its name, and deletes the oldest other ones if there are too many now.
+  /// Renames a completed backup to its final name and deletes the oldest others beyond the
+  /// retention count.
   Backup keep(Path draft, Instant writtenAt, long revision) throws IOException {
     String name = "%s-%s-%d.db".formatted(member, TIME.format(writtenAt), revision);
     Path file = Files.move(draft, directory.resolve(name), StandardCopyOption.ATOMIC_MOVE);
@@ -66,7 +68,7 @@ public final class BackupFiles {
     return new Backup(file, writtenAt, Files.size(file));
   }
 
-  /// Frees `bytes` by deleting the oldest backups, but never the newest one. If that cannot free
+  /// Frees `bytes` by deleting the oldest backups, but never the latest one. If that would not free
   /// enough, only those beyond the retention count are deleted.
   ///
   /// @return the deleted backups
@@ -90,7 +92,7 @@ public final class BackupFiles {
     return deleted;
   }
 
-  /// Deleting such a file frees nothing.
+  /// Deleting a hard-linked file frees no space.
   private static boolean isHardLinked(Path file) throws IOException {
     return file.getFileSystem().supportedFileAttributeViews().contains("unix")
         && (int) Files.getAttribute(file, "unix:nlink") > 1;
@@ -106,7 +108,7 @@ public final class BackupFiles {
     }
   }
 
-  /// The newest backup that is not dated after `now`.
+  /// Returns the latest backup that is not dated after `now`.
   Optional<Backup> newest(Instant now) throws IOException {
     return Files.isDirectory(directory)
         ? all(now).stream()
@@ -115,13 +117,13 @@ public final class BackupFiles {
         : Optional.empty();
   }
 
-  /// All backups of this member, the oldest first. Those dated after `now` count as the oldest: the
-  /// clock was set back since, and they would otherwise outlive every later backup.
+  /// Lists this member's backups, oldest first. Those dated after `now` sort first: the clock has
+  /// been set back, and they would otherwise outlive every later backup.
   private List<Backup> all(Instant now) throws IOException {
     List<Path> files;
     try (Stream<Path> entries = Files.list(directory)) {
       files = entries.toList();
-    } catch (UncheckedIOException e) { // the disk fails while the directory is read
+    } catch (UncheckedIOException e) { // I/O error while listing the directory
       throw e.getCause();
     }
     List<Backup> backups = new ArrayList<>();
@@ -145,7 +147,7 @@ public final class BackupFiles {
           ? Optional.of(TIME.parse(matcher.group(1), Instant::from))
           : Optional.empty();
     } catch (DateTimeParseException e) {
-      return Optional.empty(); // digits that are no time, so the file is not ours
+      return Optional.empty(); // not a valid timestamp, so not one of our files
     }
   }
 }

@@ -22,20 +22,20 @@ import java.nio.file.Path;
 import java.util.Optional;
 import java.util.function.LongConsumer;
 
-/// Creates the data directory of a new member from a backup (decision 33).
+/// Creates a new member's data directory from a backup (decision 33).
 ///
-/// All members that are restored from the same file, with the same cluster and the same raise, have
-/// the same state, and form one cluster.
+/// Members restored from the same file, with the same initial cluster and revision bump, have
+/// identical state and form one cluster.
 ///
-/// @param revisionRaise by how much the newest revision rises. If it is not 0, the store is
-///   compacted there, so that watchers and caches of clients notice that something has happened
+/// @param revisionRaise the amount added to the current revision. If non-zero, the store is also
+///   compacted at the new revision, so that clients' watchers and caches detect the restore
 public record BackupRestore(Path file, DigestRule digest, long revisionRaise, Target target) {
-  /// The largest raise. With it, revisions still have room to grow.
+  /// The maximum revision bump, which still leaves room for revisions to grow.
   public static final long MOST_RAISE = 1L << 61;
 
-  /// The entry whose state every restored member has. Founders without a backup begin with the
-  /// empty state at (1, 1). A restored leader sends them a snapshot, because it does not have the
-  /// entry after that one (raft-M14).
+  /// The log position of every restored member. Members bootstrapped without a backup start empty
+  /// at (1, 1); a restored leader lacks the entry after that, so it sends them a snapshot
+  /// (raft-M14).
   private static final EntryId RESTORED = new EntryId(1, 2);
 
   /// The member that is created.
@@ -44,14 +44,14 @@ public record BackupRestore(Path file, DigestRule digest, long revisionRaise, Ta
   /// @param logDirectory the directory of the Raft log, if it is not inside the data directory
   public record Target(Foundation bootstrap, Path dataDirectory, Optional<Path> logDirectory) {}
 
-  /// Creates the member, durably on return. If this fails or the process is killed, there is no
-  /// member.
+  /// Creates the member, which is durable on return. If this fails or the process is killed, no
+  /// member is created.
   ///
-  /// @param logOptions how the log is created
-  /// @param progress is told from time to time how many bytes of the file were restored
-  /// @return the newest revision of the store
-  /// @throws io.kvorum.backup.DamagedBackup if the file is no complete backup
-  /// @throws DataFailure if the directories cannot be used
+  /// @param logOptions options for the new log
+  /// @param progress called periodically with the number of bytes restored
+  /// @return the store's current revision
+  /// @throws io.kvorum.server.backup.DamagedBackup if the file is not a complete backup
+  /// @throws DataFailure if the directories are unusable
   public long run(LogOptions logOptions, LongConsumer progress) throws IOException, DataFailure {
     Foundation foundation = target.bootstrap();
     Optional<Path> innerLog = logInsideMember();
@@ -78,8 +78,8 @@ public record BackupRestore(Path file, DigestRule digest, long revisionRaise, Ta
     }
   }
 
-  /// The log directory relative to the data directory, if it is inside `member`. Such a log is
-  /// created with the other files, and moves into place with them.
+  /// Returns the log directory relative to the data directory, if it is under `member`. Such a log
+  /// is staged and moved into place along with the other files.
   private Optional<Path> logInsideMember() {
     Path data = target.dataDirectory().toAbsolutePath().normalize();
     return target
@@ -89,7 +89,7 @@ public record BackupRestore(Path file, DigestRule digest, long revisionRaise, Ta
         .map(data::relativize);
   }
 
-  /// Refuses a disk that cannot even hold a copy of the file.
+  /// Fails early if the disk has less free space than the size of the backup.
   private void requireSpace() throws IOException, DataFailure {
     long needed = Files.size(file);
     long usable = Files.getFileStore(target.dataDirectory()).getUsableSpace();
@@ -100,7 +100,7 @@ public record BackupRestore(Path file, DigestRule digest, long revisionRaise, Ta
     }
   }
 
-  /// Creates the log that follows a restored store. This completes the directory.
+  /// Creates the log for a restored store, which completes the data directory.
   static void createLog(DataDirectory directory, Foundation foundation, LogOptions logOptions)
       throws IOException {
     SegmentedLog.create(
@@ -111,7 +111,7 @@ public record BackupRestore(Path file, DigestRule digest, long revisionRaise, Ta
     directory.founded();
   }
 
-  /// Creates the store from a backup, and returns its newest revision.
+  /// Creates the store from a backup and returns its current revision.
   static long fill(
       DataDirectory directory,
       Foundation foundation,
@@ -123,14 +123,14 @@ public record BackupRestore(Path file, DigestRule digest, long revisionRaise, Ta
         StoreOptions.defaults()
             .withNativeBudgetBytes(MemoryShares.ofMachine().storageBytes())
             .withNativeLibraryDirectory(directory.temporary())
-            .withFlushBytes(Long.MAX_VALUE); // it is flushed when it is closed
+            .withFlushBytes(Long.MAX_VALUE); // flushed on close
     long compacted =
         revisionRaise == 0 ? backup.compactedRevision() : backup.newestRevision() + revisionRaise;
     try (MvccStore store =
         RestoredStore.create(
             directory.database(), options, backup, compacted, RESTORED.index(), progress)) {
       ApplyBatch batch = store.newBatch();
-      // The alarms of the backup are dropped: they describe members of another cluster.
+      // Drop the backup's alarms, which refer to members of another cluster.
       ClusterState.found(batch, foundation.members());
       ClusterState.putBackupFingerprint(batch, backup.fingerprint(compacted));
       batch.commit(RESTORED.index(), RESTORED.term());

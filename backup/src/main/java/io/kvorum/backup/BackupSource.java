@@ -6,10 +6,10 @@ import java.nio.file.Path;
 /// Writes backups of a running member.
 @FunctionalInterface
 public interface BackupSource {
-  /// Writes a backup of the newest applied state to `file`, which must not exist, and makes it
-  /// durable. The digest follows the content, as in a file that `etcdctl snapshot save` has
-  /// written. If this fails, nothing is left behind.
+  /// Durably writes a backup of the latest applied state to `file`, which must not exist. The
+  /// digest is appended to the content, as `etcdctl snapshot save` does. Nothing is left behind on
+  /// failure.
   ///
-  /// @throws BackupDiskFull if the disk of `file` has too little free space
+  /// @throws BackupDiskFull if the target disk does not have enough free space
   void writeTo(Path file) throws IOException;
 }

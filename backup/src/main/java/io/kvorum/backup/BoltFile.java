@@ -6,41 +6,41 @@ import java.nio.ByteOrder;
 import java.nio.channels.FileChannel;
 import org.jspecify.annotations.Nullable;
 
-/// A bbolt database of any origin, as its newest valid meta page describes it
-/// (spec/snapshot-file.md §2).
+/// An untrusted bbolt database, as described by its latest valid meta page (spec/snapshot-file.md
+/// §2).
 ///
-/// @param root the page with the names of all buckets
-/// @param pages how many pages there are; some of them may be free
+/// @param root the root page, which lists all buckets
+/// @param pages the total number of pages, including free ones
 record BoltFile(FileChannel channel, int pageBytes, long root, long pages) {
   private static final int META_BYTES = 80;
   private static final int SMALLEST_PAGE_BYTES = 1 << 10;
   private static final int LARGEST_PAGE_BYTES = 1 << 24;
   private static final int MAX_BUFFERED_PAGE_BYTES = 64 << 10;
-  private static final long FIRST_PAGE = 2; // behind the meta pages
+  private static final long FIRST_PAGE = 2; // after the meta pages
 
   /// The JDK copies each read through a direct buffer of the same size, which the thread retains.
   private static final int MAX_READ_BYTES = 256 << 10;
 
-  /// The fields of a meta page that are needed.
+  /// The meta page fields used here.
   private record Meta(int pageBytes, long root, long pages, long transaction) {}
 
-  /// @throws DamagedBackup if there is no valid meta page, or if pages are missing
+  /// @throws DamagedBackup if there is no valid meta page or the file is truncated
   static BoltFile in(FileChannel channel, long size) throws DamagedBackup {
     Meta newest = newestMeta(channel, size);
     if (newest == null) {
-      throw new DamagedBackup("the file is no backup, or its beginning is damaged");
+      throw new DamagedBackup("the file is not a backup, or its header is corrupt");
     }
     long present = size / newest.pageBytes();
     if (Long.compareUnsigned(newest.pages(), present) > 0) {
       throw new DamagedBackup(
-          "the file is cut: it has only %d of %s pages"
+          "the file is truncated: it has only %d of %s pages"
               .formatted(present, Long.toUnsignedString(newest.pages())));
     }
     return new BoltFile(channel, newest.pageBytes(), newest.root(), newest.pages());
   }
 
-  /// Finds the valid meta page with the larger transaction. The size of a page is only known from a
-  /// valid one, so the second is searched wherever it can be.
+  /// Finds the valid meta page with the higher transaction ID. The page size is only known from a
+  /// valid meta page, so the second one is probed at every possible offset.
   private static @Nullable Meta newestMeta(FileChannel channel, long size) throws DamagedBackup {
     Meta newest = meta(channel, size, 0);
     for (int at = SMALLEST_PAGE_BYTES; at <= LARGEST_PAGE_BYTES; at *= 2) {
@@ -76,7 +76,7 @@ record BoltFile(FileChannel channel, int pageBytes, long root, long pages) {
         : null;
   }
 
-  /// The page with this number, which must be a part of a tree.
+  /// Returns the page with the given ID, which must be a branch or leaf page.
   BoltPage page(long id) throws DamagedBackup {
     if (id < FIRST_PAGE || id >= pages) {
       throw new DamagedBackup("there is no page " + Long.toUnsignedString(id));
@@ -84,7 +84,7 @@ record BoltFile(FileChannel channel, int pageBytes, long root, long pages) {
     ByteBuffer start = read(id * pageBytes, Math.min(pageBytes, MAX_BUFFERED_PAGE_BYTES));
     long overflow = Integer.toUnsignedLong(start.getInt(12));
     if (start.getLong(0) != id || overflow >= pages - id) {
-      throw new DamagedBackup("page " + id + " is damaged: its head is wrong");
+      throw new DamagedBackup("page " + id + " is damaged: invalid header");
     }
     return new BoltPage(this, id, start, (overflow + 1) * pageBytes);
   }
@@ -106,7 +106,7 @@ record BoltFile(FileChannel channel, int pageBytes, long root, long pages) {
         throw new DamagedBackup("cannot read the file: " + e);
       }
       if (count < 0) {
-        throw new DamagedBackup("the file has become shorter while it was read");
+        throw new DamagedBackup("the file was truncated while being read");
       }
     }
     return bytes.flip();

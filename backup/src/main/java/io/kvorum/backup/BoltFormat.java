@@ -1,7 +1,6 @@
 package io.kvorum.backup;
 
-/// The sizes and numbers of a bbolt database (spec/snapshot-file.md §2). All numbers in it are
-/// little-endian.
+/// Constants of the bbolt file format (spec/snapshot-file.md §2). All integers are little-endian.
 final class BoltFormat {
   static final int PAGE_BYTES = 4096;
 
@@ -12,26 +11,26 @@ final class BoltFormat {
   static final int LEAF = 2;
   static final int META = 4;
 
-  /// Of a leaf: flags 4 B, position 4 B, key size 4 B, value size 4 B. Of a branch: position 4 B,
-  /// key size 4 B, page 8 B.
+  /// Leaf: flags 4 B, position 4 B, key size 4 B, value size 4 B. Branch: position 4 B, key size 4
+  /// B, page 8 B.
   static final int ELEMENT_BYTES = 16;
 
-  /// The flag of a leaf's element whose value is a bucket.
+  /// Flags a leaf element whose value is a bucket.
   static final int BUCKET = 1;
 
-  /// As a value: root page 8 B, sequence 8 B.
+  /// The bucket header: root page 8 B, sequence 8 B.
   static final int BUCKET_BYTES = 16;
 
   static final int MAGIC = 0xED0CDAED;
   static final int VERSION = 2;
   static final long NO_FREE_LIST = -1;
 
-  /// The bytes of a meta page that its checksum covers, from the magic on.
+  /// The number of meta page bytes covered by the checksum, starting at the magic number.
   static final int CHECKED_META_BYTES = 56;
 
   private BoltFormat() {}
 
-  /// FNV-1a with 64 bits.
+  /// Computes the 64-bit FNV-1a hash.
   static long fnv1a(byte[] bytes, int from, int length) {
     long hash = 0xcbf29ce484222325L;
     for (int i = from; i < from + length; i++) {

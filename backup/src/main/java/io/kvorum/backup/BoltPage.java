@@ -8,8 +8,8 @@ import java.nio.ByteBuffer;
 /// Only the start of the page is buffered, because overflow pages can be arbitrarily large; the
 /// rest is read on demand. The contents are untrusted, so every offset is bounds-checked.
 final class BoltPage {
-  /// Several copies of a value are on the heap while it is restored. This is also the share of the
-  /// heap that a request may take.
+  /// A restore holds several copies of a value on the heap. A request is limited to the same
+  /// fraction of the heap.
   private static final long MOST_VALUE_BYTES =
       Math.min(Runtime.getRuntime().maxMemory() / 8, 1 << 30);
 
@@ -29,13 +29,13 @@ final class BoltPage {
     this.buffered = buffered;
     this.size = size;
     if (size < BoltFormat.PAGE_HEAD_BYTES) {
-      throw damaged("it ends within its head");
+      throw damaged("truncated header");
     }
     int flags = Short.toUnsignedInt(buffered.getShort(8));
     this.isLeaf = flags == BoltFormat.LEAF;
     this.count = Short.toUnsignedInt(buffered.getShort(10));
     if (!isLeaf && flags != BoltFormat.BRANCH) {
-      throw damaged("it is no part of a tree");
+      throw damaged("not a branch or leaf page");
     }
     if (at(count) > size) {
       throw damaged("it is too short for its " + count + " elements");
@@ -54,7 +54,7 @@ final class BoltPage {
     return id;
   }
 
-  /// Whether the elements are rows. Otherwise, each leads to a further page.
+  /// Returns whether the elements are rows rather than references to child pages.
   boolean isLeaf() {
     return isLeaf;
   }
@@ -63,7 +63,7 @@ final class BoltPage {
     return count;
   }
 
-  /// The number of the page to which an element of a branch leads.
+  /// Returns the child page ID of a branch element.
   long child(int element) throws DamagedBackup {
     return u32(at(element) + 8) | (u32(at(element) + 12) << Integer.SIZE);
   }
@@ -72,13 +72,13 @@ final class BoltPage {
     return u32(at(element)) == BoltFormat.BUCKET;
   }
 
-  /// The key of a row.
+  /// Returns the key of a leaf element.
   byte[] key(int element) throws DamagedBackup {
     long at = at(element);
     return copy(at + u32(at + 4), u32(at + 8));
   }
 
-  /// The value of a row, which follows its key.
+  /// Returns the value of a leaf element, which is stored after its key.
   byte[] value(int element) throws DamagedBackup {
     long at = at(element);
     return copy(at + u32(at + 4) + u32(at + 8), u32(at + 12));
@@ -86,7 +86,7 @@ final class BoltPage {
 
   private byte[] copy(long from, long length) throws DamagedBackup {
     if (from + length > size) {
-      throw damaged("a row ends outside of it");
+      throw damaged("a row extends past the end of the page");
     }
     if (length > MOST_VALUE_BYTES) {
       throw damaged("a value of " + length + " bytes does not fit into the heap of this process");

@@ -7,9 +7,10 @@ import java.util.Arrays;
 import java.util.BitSet;
 import java.util.Deque;
 
-/// Reads the rows of one bucket, and checks that their keys ascend. Used by one thread at a time.
+/// Iterates over the rows of one bucket and checks that the keys are in ascending order. Not
+/// thread-safe.
 ///
-/// No page is read twice, so even a damaged tree comes to an end.
+/// No page is visited twice, so iteration terminates even on a corrupt tree.
 final class BoltRows {
   private static final byte[] NONE = {};
 
@@ -25,7 +26,7 @@ final class BoltRows {
   private boolean isBucket;
   private boolean hasBegun;
 
-  /// A page, and its first element that was not read yet.
+  /// A page and the index of its next unread element.
   private static final class Place {
     private final BoltPage page;
     private int next;
@@ -40,20 +41,20 @@ final class BoltRows {
     this.step = step;
   }
 
-  /// The names of all buckets, each with the value that describes it.
+  /// Returns a cursor over the root bucket, which maps bucket names to bucket headers.
   static BoltRows ofRoot(BoltFile file) throws DamagedBackup {
     BoltRows rows = new BoltRows(file, 1);
     rows.enter(file.root());
     return rows;
   }
 
-  /// The rows of a bucket. A small one has its only page inside the value.
+  /// Returns a cursor over a bucket. An inline bucket stores its single page in the value.
   ///
-  /// @param step 1 for all rows, or `n` for those of every `n`th page
+  /// @param step 1 to visit all rows, or `n` to visit only every `n`th page
   static BoltRows of(BoltFile file, byte[] bucket, int step) throws DamagedBackup {
     BoltRows rows = new BoltRows(file, step);
     if (bucket.length < BoltFormat.BUCKET_BYTES) {
-      throw new DamagedBackup("a bucket is described by only " + bucket.length + " bytes");
+      throw new DamagedBackup("a bucket header has only " + bucket.length + " bytes");
     }
     ByteBuffer header = ByteBuffer.wrap(bucket).order(ByteOrder.LITTLE_ENDIAN);
     long root = header.getLong();
@@ -61,7 +62,7 @@ final class BoltRows {
       ByteBuffer inline = header.position(BoltFormat.BUCKET_BYTES).slice().order(header.order());
       BoltPage only = new BoltPage(file, file.root(), inline, inline.limit());
       if (!only.isLeaf()) {
-        throw new DamagedBackup("a bucket inside a value has further pages");
+        throw new DamagedBackup("an inline bucket is not a leaf page");
       }
       rows.path.addLast(new Place(only));
     } else {
@@ -73,7 +74,7 @@ final class BoltRows {
   private void enter(long id) throws DamagedBackup {
     BoltPage page = file.page(id);
     if (visited.get(Math.toIntExact(id))) {
-      throw new DamagedBackup("page " + id + " is in two places of a tree");
+      throw new DamagedBackup("page " + id + " is referenced twice in a tree");
     }
     if (path.size() == MAX_DEPTH) {
       throw new DamagedBackup("a tree is deeper than " + MAX_DEPTH + " pages");
@@ -82,7 +83,7 @@ final class BoltRows {
     path.addLast(new Place(page));
   }
 
-  /// Moves to the next row. Returns whether there is one.
+  /// Advances to the next row. Returns false at the end.
   boolean next() throws DamagedBackup {
     while (!path.isEmpty()) {
       Place place = path.getLast();
@@ -106,7 +107,8 @@ final class BoltRows {
     }
   }
 
-  /// The largest key of the bucket; empty if there are no rows. Must be called before [#next].
+  /// Returns the bucket's last key, or an empty array if it has no rows. Must be called before
+  /// [#next].
   byte[] lastKey() throws DamagedBackup {
     BoltPage page = path.getLast().page;
     while (!page.isLeaf() && page.count() > 0) {
@@ -127,17 +129,17 @@ final class BoltRows {
     hasBegun = true;
   }
 
-  /// The key of the current row. Must not be changed.
+  /// Returns the current key. Callers must not modify it.
   byte[] key() {
     return key;
   }
 
-  /// The value of the current row. Must not be changed.
+  /// Returns the current value. Callers must not modify it.
   byte[] value() {
     return value;
   }
 
-  /// Whether the value describes a bucket.
+  /// Returns whether the current value is a bucket.
   boolean isBucket() {
     return isBucket;
   }

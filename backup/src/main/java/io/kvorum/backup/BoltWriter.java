@@ -8,40 +8,40 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Writes a bbolt database from sorted rows, in one pass (spec/snapshot-file.md §2).
+/// Writes a bbolt database from sorted rows in a single pass (spec/snapshot-file.md §2).
 ///
-/// Each tree is written from its leaves up, with one page per level in memory: a page that is full
-/// goes to the file, and its first key to the level above. The last page of a tree is its root. The
-/// two meta pages are at the beginning of the file, but have the root and the number of pages, so
-/// they are only known at the end. Used by one thread.
+/// Each tree is built bottom-up with one page per level in memory: a full page is written out and
+/// its first key is added to the parent level. The last page of a tree is its root. The two meta
+/// pages come first in the file but hold the root and the page count, so they are only available at
+/// the end. Not thread-safe.
 final class BoltWriter {
   private static final int META_PAGES = 2;
 
   private final OutputStream out;
   private final PageDraft buckets = new PageDraft(BoltFormat.LEAF);
-  private final List<PageDraft> levels = new ArrayList<>(); // of the current bucket, leaves first
+  private final List<PageDraft> levels = new ArrayList<>(); // for the current bucket, leaves first
   private long pages = META_PAGES;
 
-  /// The beginning of a file, and the size of the whole file.
+  /// The meta pages that start the file, and the total file size.
   record Head(ByteString metaPages, long fileBytes) {}
 
-  /// @param out gets everything that follows the meta pages, in small pieces
+  /// @param out receives everything after the meta pages, in small writes
   BoltWriter(OutputStream out) {
     this.out = out;
   }
 
-  /// Adds a row to the current bucket. Keys must ascend.
+  /// Adds a row to the current bucket. Keys must be in ascending order.
   void put(ByteString key, ByteString value) throws IOException {
     draft(0, key.size() + value.size()).addRow(0, key, value);
   }
 
-  /// Ends a bucket, which contains all rows that were added since the last one. Buckets must come
-  /// in the order of their names.
+  /// Finishes a bucket containing all rows added since the previous one. Buckets must be written in
+  /// name order.
   void end(Bucket bucket) throws IOException {
     if (levels.isEmpty()) {
       levels.add(new PageDraft(BoltFormat.LEAF));
     }
-    for (int level = 0; level < levels.size() - 1; level++) { // there may be a new one meanwhile
+    for (int level = 0; level < levels.size() - 1; level++) { // the loop can add a level
       endPage(level);
     }
     long root = write(levels.getLast());
@@ -53,7 +53,8 @@ final class BoltWriter {
         UnsafeByteOperations.unsafeWrap(value.clear()));
   }
 
-  /// The draft of a level, which has room for an element with this much data.
+  /// Returns the page builder for a level, flushing it first if an element of this size does not
+  /// fit.
   private PageDraft draft(int level, int bytes) throws IOException {
     if (level == levels.size()) {
       levels.add(new PageDraft(level == 0 ? BoltFormat.LEAF : BoltFormat.BRANCH));
@@ -70,15 +71,15 @@ final class BoltWriter {
     draft(level + 1, firstKey.size()).addPage(firstKey, write(draft));
   }
 
-  /// Writes a page, and returns its id.
+  /// Writes a page and returns its ID.
   private long write(PageDraft draft) throws IOException {
     long id = pages;
     pages += draft.writeTo(out, id);
     return id;
   }
 
-  /// Ends the file, and returns what has to stand before the written pages. All buckets must have
-  /// ended.
+  /// Finishes the file and returns the header that must precede the written pages. All buckets must
+  /// be finished.
   Head end() throws IOException {
     long root = write(buckets);
     out.flush();
@@ -89,7 +90,7 @@ final class BoltWriter {
     return new Head(ByteString.copyFrom(metas.clear()), pages * BoltFormat.PAGE_BYTES);
   }
 
-  @SuppressWarnings("ByteBufferBackingArray") // `target` has an array from its beginning
+  @SuppressWarnings("ByteBufferBackingArray") // `target` is array-backed with offset 0
   private void putMeta(ByteBuffer target, int page, long root) {
     target.putLong(page).putShort((short) BoltFormat.META).putShort((short) 0).putInt(0);
     int start = target.position();
@@ -102,7 +103,7 @@ final class BoltWriter {
         .putLong(0)
         .putLong(BoltFormat.NO_FREE_LIST)
         .putLong(pages)
-        .putLong(page); // the transaction: the second page counts
+        .putLong(page); // txid: the second meta page wins
     target.putLong(BoltFormat.fnv1a(target.array(), start, BoltFormat.CHECKED_META_BYTES));
   }
 }

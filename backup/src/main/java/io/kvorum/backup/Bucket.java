@@ -2,8 +2,8 @@ package io.kvorum.backup;
 
 import java.nio.charset.StandardCharsets;
 
-/// The buckets of a backup (spec/snapshot-file.md §3), in the order of their names. All exist, also
-/// when they are empty.
+/// The buckets of a backup (spec/snapshot-file.md §3), in name order. All are written, even if
+/// empty.
 enum Bucket {
   ALARM("alarm"),
   AUTH("auth"),
@@ -16,14 +16,14 @@ enum Bucket {
   MEMBERS_REMOVED("members_removed"),
   META("meta");
 
-  @SuppressWarnings("ImmutableEnumChecker") // nobody changes it
+  @SuppressWarnings("ImmutableEnumChecker") // never modified
   private final byte[] name;
 
   Bucket(String name) {
     this.name = name.getBytes(StandardCharsets.US_ASCII);
   }
 
-  /// The name in the file. Must not be changed.
+  /// Returns the bucket's name in the file. Callers must not modify it.
   byte[] key() {
     return name;
   }

@@ -2,19 +2,19 @@ package io.kvorum.backup;
 
 import io.kvorum.mvcc.Revision;
 
-/// Decodes the rows of the bucket `key`, and checks that no change after the compacted revision is
-/// missing: main revisions must follow each other, and sub revisions from 0.
+/// Decodes the rows of the `key` bucket and checks that there are no gaps after the compacted
+/// revision: main revisions must be consecutive, and sub revisions must count up from 0.
 final class ChangeOrder {
   private final long compacted;
   private Revision last;
 
-  /// @param compacted the compacted revision of the file; −1 for none
+  /// @param compacted the file's compacted revision, or −1 if there is none
   ChangeOrder(long compacted) {
     this.compacted = compacted;
     this.last = new Revision(Math.max(compacted, 1), Integer.MAX_VALUE);
   }
 
-  /// Takes the next row.
+  /// Decodes and validates the next row.
   StoredChange take(byte[] row, byte[] value) throws DamagedBackup {
     StoredChange change = StoredChange.of(row, value);
     Revision at = change.at();
@@ -23,7 +23,7 @@ final class ChangeOrder {
       boolean begins = at.main() == last.main() + 1 && at.sub() == 0;
       if ((!continues && !begins) || change.isFiller()) {
         throw new DamagedBackup(
-            "changes are missing or damaged between the revisions %d and %d"
+            "changes are missing or corrupt between revisions %d and %d"
                 .formatted(last.main(), at.main()));
       }
       last = at;

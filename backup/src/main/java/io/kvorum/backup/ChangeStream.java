@@ -7,9 +7,9 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 
-/// Decodes the changes of a backup on a thread of its own, one piece ahead of the caller.
+/// Decodes a backup's changes on a dedicated thread, prefetching one chunk ahead of the caller.
 final class ChangeStream implements AutoCloseable {
-  /// Large enough that handing over costs nothing, and small enough for a small heap.
+  /// Large enough to amortize the handoff, and small enough for a small heap.
   private static final int PIECE_BYTES = 1 << 20;
 
   private final BoltRows rows;
@@ -46,7 +46,7 @@ final class ChangeStream implements AutoCloseable {
     return piece;
   }
 
-  /// The next changes in their order; none at the end.
+  /// Returns the next chunk of changes in order, or an empty list at the end.
   List<StoredChange> next() throws DamagedBackup {
     List<StoredChange> piece;
     try {
@@ -63,7 +63,7 @@ final class ChangeStream implements AutoCloseable {
     return piece;
   }
 
-  /// Waits until nobody reads the file any more.
+  /// Waits until the decoder thread has stopped reading the file.
   @Override
   public void close() {
     decoder.close();

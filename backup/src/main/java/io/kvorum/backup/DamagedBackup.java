@@ -2,7 +2,8 @@ package io.kvorum.backup;
 
 import java.io.IOException;
 
-/// A file is not a complete backup, or none at all. The message says where it stops making sense.
+/// Thrown when a file is corrupt, truncated, or not a backup. The message identifies where parsing
+/// failed.
 public final class DamagedBackup extends IOException {
   private static final long serialVersionUID = 1;
 

@@ -1,11 +1,11 @@
 package io.kvorum.backup;
 
-/// What the SHA-256 at the end of a backup is used for.
+/// Controls verification of a backup's trailing SHA-256 digest.
 public enum DigestRule {
-  /// The file must have one, and it must fit.
+  /// The digest must be present and must match.
   DEMANDED,
-  /// A file without one is accepted, such as a database that was copied from etcd's data directory.
+  /// The digest is optional, as for a database copied from an etcd data directory.
   CHECKED_IF_PRESENT,
-  /// It is not looked at.
+  /// The digest is not checked.
   IGNORED
 }

@@ -22,15 +22,16 @@ import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Converts a data directory that `etcdutl snapshot restore` has created, and refuses every other
-/// directory of etcd's (decision 45). After a crash, the next start resumes at the same step:
+/// Imports a data directory created by `etcdutl snapshot restore`, and rejects any other etcd data
+/// directory (decision 45). After a crash, the next start resumes at the same step:
 ///
-/// 1. etcd's `snap` is moved to `member/importing`, and then its log, wherever that is.
-/// 2. Kvorum's files are created from them. They count only once the identity file says so.
-/// 3. `importing` is renamed to `etcd-original`, which is never read again.
+/// 1. etcd's `snap` directory and then its WAL are moved to `member/importing`.
+/// 2. Kvorum's files are created from them. They become valid only when the identity file marks
+///    them complete.
+/// 3. `importing` is renamed to `etcd-original` and never read again.
 ///
-/// Everything stays inside `member`, which may be a mount point, and which is all that recovery
-/// scripts delete before they restore again.
+/// All files stay under `member`, because it could be a mount point, and because it is the only
+/// directory that recovery scripts delete before restoring again.
 public final class EtcdImport {
   private static final Logger log = LoggerFactory.getLogger(EtcdImport.class);
 
@@ -94,8 +95,8 @@ public final class EtcdImport {
     return Files.isDirectory(source.resolve(SNAP));
   }
 
-  /// Files of etcd do not count next to Kvorum's: an etcd that is started on them by mistake leaves
-  /// an empty `snap/db` behind (decision 41).
+  /// etcd files are ignored if Kvorum's are also present, because accidentally starting etcd on a
+  /// Kvorum directory leaves an empty `snap/db` behind (decision 41).
   private boolean isEtcds() throws IOException {
     if (Files.exists(member.resolve(StoreIdentity.FILE_NAME))
         || Files.exists(member.resolve("db"))
@@ -133,7 +134,7 @@ public final class EtcdImport {
       throw refusal(member.resolve(DATABASE) + " is missing");
     }
     try (FileChannel channel = FileChannel.open(logs.getFirst(), StandardOpenOption.READ)) {
-      DataDirectory.lockShared(channel, logs.getFirst()); // a running etcd has locked its log
+      DataDirectory.lockShared(channel, logs.getFirst()); // a running etcd holds a lock on its WAL
       if (!logs.equals(List.of(file))
           || hasSecondLog()
           || EtcdRestoreLog.read(Channels.newInputStream(channel)).isEmpty()) {
@@ -148,7 +149,8 @@ public final class EtcdImport {
     }
   }
 
-  /// Whether etcd has a log in the default place, although `--wal-dir` names another directory.
+  /// Returns whether there is an etcd WAL in the default location even though `--wal-dir` points
+  /// elsewhere.
   private boolean hasSecondLog() throws IOException {
     Path usual = member.resolve(WAL);
     return !etcdLogs(usual).isEmpty() && !Files.isSameFile(usual, wal());
@@ -165,7 +167,7 @@ public final class EtcdImport {
             + " mirror'. If only member/snap/db is left, restore that file with --skip-hash-check");
   }
 
-  /// Moves etcd's log out of the log directory, which may be on another file system.
+  /// Moves etcd's WAL out of the log directory, which could be on another file system.
   private void moveLog(Path directory) throws IOException {
     Path file = directory.resolve(EtcdRestoreLog.FILE_NAME);
     if (!Files.exists(file)) {

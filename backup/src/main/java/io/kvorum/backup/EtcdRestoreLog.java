@@ -16,22 +16,23 @@ import java.util.List;
 import java.util.Optional;
 import java.util.zip.CRC32C;
 
-/// Recognizes the write-ahead log that `etcdutl snapshot restore` creates (decision 45).
+/// Parses the write-ahead log created by `etcdutl snapshot restore` (decision 45).
 ///
-/// Each record is a protobuf message (1: type, 2: CRC32C of all data so far, 3: data) after a
-/// little-endian header of 8 bytes: 56 bits of length, then 3 bits of padding length. A restore
-/// writes these records, followed by zeros:
+/// Each record is an 8-byte little-endian header (56 bits of length, then 3 bits of padding length)
+/// followed by a protobuf message (1: type, 2: cumulative CRC32C, 3: data). A restore writes these
+/// records, followed by zeros:
 ///
 /// | type | data |
 /// |---|---|
 /// | CRC | none |
-/// | metadata | 1: member id, 2: cluster id |
+/// | metadata | 1: member ID, 2: cluster ID |
 /// | snapshot | empty |
-/// | entry, one per member | 4: a configuration change, whose field 4 is the member in JSON |
+/// | entry, one per member | 4: a configuration change, whose field 4 is the member as JSON |
 /// | state | term, vote and commit index |
-/// | snapshot | of those entries |
+/// | snapshot | covers those entries |
 ///
-/// etcd appends a record before it votes or accepts a write, so a log that it has used is longer.
+/// etcd appends a record before it votes or accepts a write, so a log that etcd has used contains
+/// more records.
 final class EtcdRestoreLog {
   static final String FILE_NAME = "0000000000000000-0000000000000000.wal";
 
@@ -48,7 +49,8 @@ final class EtcdRestoreLog {
 
   private record WalRecord(long type, ByteString data) {}
 
-  /// Returns the ids and the members of the restored cluster; empty for any other log.
+  /// Returns the IDs and members of the restored cluster, or empty if this is not a freshly
+  /// restored log.
   static Optional<Foundation> read(InputStream file) throws IOException {
     ByteBuffer bytes = ByteBuffer.wrap(file.readNBytes(MAX_BYTES)).order(ByteOrder.LITTLE_ENDIAN);
     try {
@@ -58,7 +60,8 @@ final class EtcdRestoreLog {
     }
   }
 
-  /// Returns all records; none if one is damaged, or if anything but zeros follows them.
+  /// Returns all records, or an empty list if one is corrupt or they are followed by anything but
+  /// zeros.
   private static List<WalRecord> records(ByteBuffer bytes) throws InvalidProtocolBufferException {
     List<WalRecord> records = new ArrayList<>();
     CRC32C crc = new CRC32C();
@@ -82,7 +85,7 @@ final class EtcdRestoreLog {
       }
       records.add(new WalRecord(numberOf(fields, 1), data));
     }
-    // A copy of the file may lack the preallocated zeros.
+    // A copied file might lack the preallocated zeros.
     return bytes.hasRemaining() || bytes.limit() == MAX_BYTES ? List.of() : records;
   }
 
@@ -98,11 +101,12 @@ final class EtcdRestoreLog {
     for (WalRecord entry : entries) {
       UnknownFieldSet fields = UnknownFieldSet.parseFrom(entry.data());
       if (numberOf(fields, 1) != 1 || numberOf(fields, 2) != 1) {
-        return Optional.empty(); // not a configuration change of term 1
+        return Optional.empty(); // not a term 1 configuration change
       }
       ByteString json = bytesOf(UnknownFieldSet.parseFrom(bytesOf(fields, 4)), 4);
       for (Member member : MemberListJson.read("[" + json.toStringUtf8() + "]")) {
-        // Exactly what Foundation.ofFounder has, so that both tools can restore the same cluster.
+        // Must match what Kvorum's own restore produces, so that both tools can restore one
+        // cluster.
         members.add(
             Member.newBuilder()
                 .setId(member.getId())

@@ -27,24 +27,25 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/// Writes a backup from the files of a stopped member, without changing them (decision 45).
+/// Creates a backup from a stopped member's files without modifying them (decision 45).
 ///
-/// The database may lag behind the log, and the stored commit index behind the acknowledged writes.
-/// So the whole log is replayed, as `--force-new-cluster` does, on a scratch copy next to the
-/// backup.
+/// The database can lag behind the log, and the persisted commit index can lag behind acknowledged
+/// writes. The entire log is therefore replayed, as with `--force-new-cluster`, on a scratch copy
+/// next to the backup file.
 ///
-/// @param logDirectory the directory of the Raft log, if it is not inside the data directory
+/// @param logDirectory the Raft log directory, if it is outside the data directory
 public record OfflineBackup(Path dataDirectory, Optional<Path> logDirectory) {
-  /// How much of the log is in memory at a time.
+  /// The number of log bytes read into memory at a time.
   private static final long READ_BYTES = 4 << 20;
 
-  /// Entries that are not copied. Closing a copied `LOCK` would also release the lock on it.
+  /// Directory entries that are not copied. Copying `LOCK` would release the lock when the file is
+  /// closed.
   private static final Set<String> SKIPPED =
       Set.of("LOCK", "tmp", "wal", DataDirectory.LOST_AND_FOUND, EtcdImport.IN_PROGRESS);
 
-  /// Writes the backup durably. The file gets its name only when it is complete.
+  /// Durably writes the backup, renaming it into place only when it is complete.
   ///
-  /// @throws DataFailure if the member is running, or if its files cannot be used
+  /// @throws DataFailure if the member is running or its files are unusable
   public void saveTo(Path file, LogOptions logOptions) throws IOException, DataFailure {
     Path member = dataDirectory.resolve(DataDirectory.MEMBER);
     if (StoreIdentity.read(member.resolve(StoreIdentity.FILE_NAME))
@@ -121,7 +122,7 @@ public record OfflineBackup(Path dataDirectory, Optional<Path> logDirectory) {
         if (Files.isDirectory(entry)) {
           copy(entry, to.resolve(name));
         } else if (name.endsWith(".sst")) {
-          linkOrCopy(entry, to.resolve(name)); // RocksDB never modifies these
+          linkOrCopy(entry, to.resolve(name)); // SST files are immutable
         } else {
           Files.copy(entry, to.resolve(name));
         }

@@ -7,8 +7,8 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.Arrays;
 
-/// One page of a tree that is being filled (spec/snapshot-file.md §2). It is used again for the
-/// next page of the same level. Used by one thread.
+/// Builds one branch or leaf page (spec/snapshot-file.md §2). It is reused for the next page on the
+/// same level. Not thread-safe.
 final class PageDraft {
   private static final byte[] PADDING = new byte[BoltFormat.PAGE_BYTES];
 
@@ -16,7 +16,7 @@ final class PageDraft {
   private final ByteBuffer head = littleEndian(BoltFormat.PAGE_HEAD_BYTES);
   private final ByteBuffer elements = littleEndian(BoltFormat.PAGE_BYTES);
 
-  /// Keys and values, in the order of the elements.
+  /// Keys and values, in element order.
   private byte[] data = new byte[BoltFormat.PAGE_BYTES];
 
   private int dataBytes;
@@ -35,8 +35,8 @@ final class PageDraft {
     return elements.position() / BoltFormat.ELEMENT_BYTES;
   }
 
-  /// Whether an element with this much data may be added. Two always may: they then make the page
-  /// larger.
+  /// Returns whether an element with this much data fits. The first two always do, overflowing the
+  /// page if necessary.
   boolean hasRoomFor(int bytes) {
     int size =
         BoltFormat.PAGE_HEAD_BYTES
@@ -47,7 +47,7 @@ final class PageDraft {
     return count() < 2 || size <= BoltFormat.PAGE_BYTES;
   }
 
-  /// Adds an element of a leaf.
+  /// Adds a leaf element.
   ///
   /// @param flags [BoltFormat#BUCKET] or 0
   void addRow(int flags, ByteString key, ByteString value) {
@@ -56,9 +56,9 @@ final class PageDraft {
     add(value);
   }
 
-  /// Adds an element of a branch.
+  /// Adds a branch element.
   ///
-  /// @param key the first key below `page`
+  /// @param key the first key in the subtree of `page`
   void addPage(ByteString key, long page) {
     elements.putInt(dataBytes).putInt(key.size()).putLong(page);
     addKey(key);
@@ -83,10 +83,10 @@ final class PageDraft {
     return ByteString.copyFrom(data, 0, firstKeyBytes);
   }
 
-  /// Writes the page, and empties the draft. Returns how many pages of the file it takes.
+  /// Writes the page and resets the builder. Returns the number of file pages written.
   ///
-  /// @param id its place in the file
-  @SuppressWarnings("ByteBufferBackingArray") // both have arrays from their beginning
+  /// @param id the page ID
+  @SuppressWarnings("ByteBufferBackingArray") // both are array-backed with offset 0
   int writeTo(OutputStream out, long id) throws IOException {
     int bytes = BoltFormat.PAGE_HEAD_BYTES + elements.position() + dataBytes;
     int pages = Math.ceilDiv(bytes, BoltFormat.PAGE_BYTES);
@@ -101,8 +101,8 @@ final class PageDraft {
     return pages;
   }
 
-  /// The position of each element's data is counted from the start of the data until now. In the
-  /// file it is counted from the start of the element.
+  /// Converts each element's data offset from relative to the data area to relative to the element,
+  /// as the file format requires.
   private void pointAtData() {
     int field = kind == BoltFormat.LEAF ? Integer.BYTES : 0;
     for (int start = 0; start < elements.position(); start += BoltFormat.ELEMENT_BYTES) {

@@ -24,11 +24,11 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.LongConsumer;
 
-/// Makes a store with the content of a backup (decision 33): the keys as they were at the compacted
-/// revision, then every later change in its order, then leases, users and roles.
+/// Builds a store from a backup (decision 33): first the keys as of the compacted revision, then
+/// every later change in order, then leases, users and roles.
 ///
-/// The code that makes changes from the log makes these, too. So the store hashes like one that has
-/// applied the same history. Used by one thread.
+/// Changes go through the same code as changes from the log, so the store hashes the same as one
+/// that applied the same history. Not thread-safe.
 public final class RestoredStore {
   private static final int PAGE_STEP = 64;
   private static final int KEY_STEP = 8;
@@ -46,13 +46,13 @@ public final class RestoredStore {
     this.batch = store.newBatch();
   }
 
-  /// Creates the store in `directory`, and opens it. Its applied index is 0.
+  /// Creates and opens the store in `directory`, with an applied index of 0.
   ///
-  /// @param compacted the compacted revision of the store: that of the file, or one after its
-  ///   newest revision, with which the store then begins
-  /// @param grantIndex the log index at which all leases count as granted
-  /// @param progress is told from time to time how many bytes of the file were restored
-  /// @throws DamagedBackup if the file contradicts itself; the directory cannot be used then
+  /// @param compacted the store's compacted revision: either the file's, or a revision beyond the
+  ///   file's latest one, at which the store then starts
+  /// @param grantIndex the log index to record as the grant index of all leases
+  /// @param progress periodically receives the number of bytes restored
+  /// @throws DamagedBackup if the file is inconsistent, in which case the directory is unusable
   public static MvccStore create(
       Path directory,
       StoreOptions options,
@@ -78,8 +78,8 @@ public final class RestoredStore {
     }
   }
 
-  /// One in about 500 keys. Neighbouring keys may be in the same page, so this takes many pages,
-  /// and few keys of each.
+  /// Samples about one key in 500. Adjacent keys can share a page, so it reads many pages and takes
+  /// few keys from each.
   private static NavigableSet<byte[]> spreadOf(BackupFile file) throws DamagedBackup {
     NavigableSet<byte[]> some = new TreeSet<>(Arrays::compareUnsigned);
     BoltRows rows = file.someChanges(PAGE_STEP);
@@ -116,7 +116,7 @@ public final class RestoredStore {
     }
   }
 
-  /// Makes a later change again, and checks that it has the same result as before.
+  /// Replays a change and verifies that it produces the recorded result.
   private static void replay(StoredChange change, StoreLoad load) throws DamagedBackup {
     KeyValue pair = change.pair();
     long revision = change.at().main();
@@ -169,7 +169,7 @@ public final class RestoredStore {
         });
   }
 
-  /// The last value of an integer field; 0 if there is none.
+  /// Returns the last value of an integer field, or 0 if it is absent.
   private static long number(UnknownFieldSet fields, int field) {
     List<Long> values = fields.getField(field).getVarintList();
     return values.isEmpty() ? 0 : values.getLast();
@@ -200,7 +200,7 @@ public final class RestoredStore {
             .setEnabled(Arrays.equals(file.value(Bucket.AUTH, "authEnabled"), ENABLED))
             .setRevision(Math.max(initial.getRevision(), known))
             .build();
-    if (!status.equals(initial)) { // a new cluster has no record of it
+    if (!status.equals(initial)) { // a new cluster has no status record
       batch.putAuth(AuthState.keyOfStatus(), status.toByteString());
     }
   }

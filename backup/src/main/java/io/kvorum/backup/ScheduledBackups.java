@@ -15,13 +15,13 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Writes a backup from time to time, and checks it. The first one comes soon after the start, if
-/// the newest file is old enough.
+/// Periodically writes and verifies a backup. The first one runs shortly after startup if the
+/// latest existing backup is old enough.
 ///
-/// On a full disk, the oldest backups make room for the new one. If it still cannot be written, the
-/// member keeps serving, and the next attempt comes a little later.
+/// If the disk is full, the oldest backups are deleted to make room. If the backup still fails, the
+/// member keeps serving and retries after a delay.
 ///
-/// The thread `clock` calls [#tick]. The work is done in the background, one backup at a time.
+/// [#tick] runs on the `clock` thread. Backups run in the background, one at a time.
 public final class ScheduledBackups {
   private static final Logger log = LoggerFactory.getLogger(ScheduledBackups.class);
   private static final Duration LONGEST_PAUSE = Duration.ofMinutes(5);
@@ -34,10 +34,10 @@ public final class ScheduledBackups {
   private final InstantSource clock;
   private final AtomicBoolean isUnderWay = new AtomicBoolean();
   private final AtomicLong failures = new AtomicLong();
-  private volatile OptionalLong dueNanos = OptionalLong.empty(); // at once
+  private volatile OptionalLong dueNanos = OptionalLong.empty(); // empty means due now
   private volatile Optional<BackupFiles.Backup> newest = Optional.empty();
 
-  /// @param clock the time of day, for the names of the files
+  /// @param clock the wall clock, used for file names
   public ScheduledBackups(
       Duration interval,
       BackupFiles files,
@@ -53,13 +53,13 @@ public final class ScheduledBackups {
     this.clock = clock;
   }
 
-  /// Reads a whole backup, and fails if it could not be restored.
+  /// Reads a whole backup and throws if it is not restorable.
   @FunctionalInterface
   public interface Check {
     BackupFacts of(Path file) throws IOException;
   }
 
-  /// Begins with a backup if one is due.
+  /// Starts a backup if one is due.
   public void tick(long nowNanos) {
     OptionalLong due = dueNanos;
     boolean isDue = due.isEmpty() || nowNanos - due.getAsLong() >= 0;
@@ -80,7 +80,7 @@ public final class ScheduledBackups {
       }
     } catch (IOException e) {
       if (Thread.currentThread().isInterrupted()) {
-        return; // the member ends
+        return; // shutting down
       }
       failures.incrementAndGet();
       pause = interval.compareTo(LONGEST_PAUSE) < 0 ? interval : LONGEST_PAUSE;
@@ -90,7 +90,7 @@ public final class ScheduledBackups {
     isUnderWay.set(false);
   }
 
-  /// How long the newest backup is still new enough.
+  /// Returns the time until the next backup is due.
   private Duration untilDue() {
     return newest
         .map(backup -> Duration.between(backup.writtenAt(), clock.instant()))
@@ -134,12 +134,12 @@ public final class ScheduledBackups {
     return interval;
   }
 
-  /// The newest complete backup, also if an earlier process has written it.
+  /// Returns the latest complete backup, including one written by an earlier process.
   public Optional<BackupFiles.Backup> newest() {
     return newest;
   }
 
-  /// How many backups could not be written.
+  /// Returns the number of failed backups.
   public long failures() {
     return failures.get();
   }

@@ -24,17 +24,16 @@ import java.security.NoSuchAlgorithmException;
 import java.util.Objects;
 import java.util.concurrent.Semaphore;
 
-/// Writes backups of a store that is in use (decision 36). Safe for any thread that may block.
+/// Writes backups of a live store (decision 36). Thread-safe; the methods block.
 ///
-/// Each backup is made twice. The first pass only finds out how the file begins and how large it
-/// is, and the second one passes its bytes on. One first pass runs at a time, because it may have
-/// to sort.
+/// A backup takes two passes. The first only computes the file's header and size, and the second
+/// streams the bytes. First passes run one at a time because they may need to sort.
 ///
-/// A backup is made from a checkpoint, so the store goes on serving and compacting meanwhile. What
-/// the end of the process leaves behind is deleted when the member starts again.
+/// Backups are taken from a checkpoint, so the store keeps serving and compacting. Files left
+/// behind when the process exits are deleted on the next startup.
 public final class StoreBackups implements BackupSource {
-  /// A backup never takes the last free bytes of a disk. The log needs them, and a member whose log
-  /// cannot grow ends.
+  /// Free space that a backup never uses. The log needs it, and a member stops if its log cannot
+  /// grow.
   private static final long RESERVED_BYTES = 256L << 20;
 
   private static final int PIECE_BYTES = 256 << 10;
@@ -43,24 +42,24 @@ public final class StoreBackups implements BackupSource {
   private final Path temporary;
   private final Semaphore turns = new Semaphore(1, true);
 
-  /// @param temporary a directory on the disk of the store, which is emptied at each start
+  /// @param temporary a directory on the store's disk that is emptied on every startup
   public StoreBackups(MvccStore store, Path temporary) {
     this.store = store;
     this.temporary = temporary;
   }
 
-  /// Receives a backup. An exception from any method ends the backup.
+  /// Receives a backup. An exception from any method aborts the backup.
   public interface Target {
-    /// Is called from time to time, also before [#begin], so that the target can give up.
+    /// Called periodically, including before [#begin], so that the target can abort.
     void check() throws IOException;
 
-    /// Is called before the first piece.
+    /// Called before the first chunk.
     ///
-    /// @param sizeBytes the size of all pieces together
-    /// @param version of the storage format, such as `3.7.0`; empty until the cluster has one
+    /// @param sizeBytes the total size of all chunks
+    /// @param version the storage version, such as `3.7.0`; empty until the cluster has one
     default void begin(long sizeBytes, String version) {}
 
-    /// Takes the next few hundred KiB, or a page with large values. It may block.
+    /// Writes the next chunk: a few hundred KiB, or one page with large values. May block.
     void take(ByteString piece) throws IOException;
   }
 
@@ -108,7 +107,7 @@ public final class StoreBackups implements BackupSource {
     }
   }
 
-  /// Gives a backup of the newest applied state to `target`, and returns its SHA-256.
+  /// Streams a backup of the latest applied state to `target` and returns its SHA-256.
   public ByteString sendTo(Target target) throws IOException {
     try (Turn turn = new Turn()) {
       target.check();
@@ -117,7 +116,7 @@ public final class StoreBackups implements BackupSource {
       try (StoreCheckpoint checkpoint = checkpointIn(place)) {
         BoltWriter nowhere = new BoltWriter(pieces(target, bytes -> {}));
         BoltWriter.Head head = new BackupContent(checkpoint, nowhere).write();
-        turn.end(); // the target decides how long the rest takes
+        turn.end(); // the second pass runs at the target's pace
         return send(checkpoint, head, target);
       } finally {
         SnapshotFolder.deleteTree(place);
@@ -134,7 +133,8 @@ public final class StoreBackups implements BackupSource {
     return StoreCheckpoint.open(directory, place);
   }
 
-  /// The right to take a checkpoint and make its first pass. The constructor waits for it.
+  /// A permit to take a checkpoint and run its first pass. The constructor blocks until one is
+  /// available.
   private final class Turn implements AutoCloseable {
     private boolean hasEnded;
 
@@ -174,12 +174,13 @@ public final class StoreBackups implements BackupSource {
     target.begin(head.fileBytes(), content.version());
     head.metaPages().writeTo(out);
     if (!content.write().equals(head)) {
-      throw new IOException("the checkpoint has changed while the backup was made");
+      throw new IOException("the checkpoint changed during the backup");
     }
     return ByteString.copyFrom(sha256.digest());
   }
 
-  /// Returns a stream that collects pieces, and checks before each whether the backup may go on.
+  /// Returns a stream that buffers output into chunks and checks before each one whether the backup
+  /// can continue.
   private OutputStream pieces(Target target, StoreCheckpoint.Receiver<ByteBuffer> receiver)
       throws IOException {
     FileStore disk = Files.getFileStore(temporary);
@@ -193,10 +194,11 @@ public final class StoreBackups implements BackupSource {
           @Override
           public void write(byte[] bytes, int from, int length) throws IOException {
             if (Thread.currentThread().isInterrupted()) {
-              throw new InterruptedIOException("interrupted while making a backup");
+              throw new InterruptedIOException("interrupted while writing a backup");
             }
             target.check();
-            requireRoom(disk, RESERVED_BYTES); // the checkpoint keeps files that the store deleted
+            requireRoom(
+                disk, RESERVED_BYTES); // the checkpoint pins files that the store has deleted
             receiver.take(ByteBuffer.wrap(bytes, from, length));
           }
         };
@@ -211,12 +213,12 @@ public final class StoreBackups implements BackupSource {
     }
   }
 
-  /// The size that quotas count is about that of the file, and of what has to be sorted for it.
+  /// The quota size approximates both the file size and the space needed for sorting.
   private long neededBytes() {
     return store.sizeBytes() + RESERVED_BYTES;
   }
 
-  /// Checks the disk of the store. Deleting older backups is no remedy for a failure here.
+  /// Checks the store's disk. Deleting older backups does not help with a failure here.
   private static void requireRoom(FileStore disk, long neededBytes) throws IOException {
     long usable = disk.getUsableSpace();
     if (usable < neededBytes) {

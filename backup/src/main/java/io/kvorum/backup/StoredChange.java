@@ -5,18 +5,18 @@ import io.kvorum.mvcc.KeyValue;
 import io.kvorum.mvcc.Revision;
 import java.nio.ByteBuffer;
 
-/// A row of the bucket `key`: a put, or the delete of a key.
+/// A row of the `key` bucket: a put or a tombstone.
 ///
 /// ```
-/// main 8 B | '_' | sub 8 B [| 't' for a delete]    mvccpb.KeyValue
+/// main 8 B | '_' | sub 8 B [| 't' for a tombstone]    mvccpb.KeyValue
 /// ```
 ///
-/// @param pair of a delete only the key
+/// @param pair the key-value; only the key is set for a tombstone
 record StoredChange(Revision at, boolean isDelete, KeyValue pair) {
   private static final int REVISION_BYTES = 17;
-  private static final long MOST_REVISIONS = 1L << 61; // no store can have so many
+  private static final long MOST_REVISIONS = 1L << 61; // more than any store can reach
 
-  /// Decodes a row, and checks what must hold for each of them.
+  /// Decodes and validates a row.
   static StoredChange of(byte[] row, byte[] value) throws DamagedBackup {
     Revision at = revisionOf(row);
     boolean isDelete = row.length > REVISION_BYTES;
@@ -45,7 +45,7 @@ record StoredChange(Revision at, boolean isDelete, KeyValue pair) {
         && pair.version() > 0;
   }
 
-  /// Decodes the revision with which a row begins.
+  /// Decodes the revision at the start of a row.
   static Revision revisionOf(byte[] row) throws DamagedBackup {
     boolean isComplete =
         row.length == REVISION_BYTES
@@ -57,10 +57,10 @@ record StoredChange(Revision at, boolean isDelete, KeyValue pair) {
         return new Revision(main, (int) sub);
       }
     }
-    throw new DamagedBackup("there is a row without a revision in the place of a change");
+    throw new DamagedBackup("the key bucket contains a row with an invalid revision");
   }
 
-  /// Whether this is no change, but only raises the revision. No client can have an empty key.
+  /// Returns whether this row only bumps the revision. Clients cannot write an empty key.
   boolean isFiller() {
     return pair.key().isEmpty();
   }

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// Reads files that are built as spec/snapshot-file.md says, whole and damaged.
+/// Reads intact and corrupt files built according to spec/snapshot-file.md.
 class BackupCheckTest {
   private static final int DIGEST_BYTES = 32;
 
@@ -27,7 +27,7 @@ class BackupCheckTest {
     return Files.write(directory.resolve("backup"), bytes);
   }
 
-  /// A backup with several levels of pages, and a value that is longer than a page.
+  /// Returns a backup with several page levels and a value larger than a page.
   private static TestBackup large(int pageBytes) {
     TestBackup backup = new TestBackup(pageBytes);
     for (int main = 2; main <= 300; main++) {
@@ -89,7 +89,7 @@ class BackupCheckTest {
     assertThatThrownBy(
             () -> BackupCheck.of(backup.writeTo(directory.resolve("backup")), DigestRule.DEMANDED))
         .isInstanceOf(DamagedBackup.class)
-        .hasMessage("changes are missing or damaged between the revisions 2 and 4");
+        .hasMessage("changes are missing or corrupt between revisions 2 and 4");
   }
 
   @Test
@@ -124,11 +124,11 @@ class BackupCheckTest {
 
     assertThatThrownBy(() -> BackupCheck.of(write(database), DigestRule.IGNORED))
         .isInstanceOf(DamagedBackup.class)
-        .hasMessageContaining("is in two places of a tree");
+        .hasMessageContaining("is referenced twice in a tree");
   }
 
-  /// With its digest, no damaged file is accepted. Without it, a file is read to its end or
-  /// refused, and nothing else happens.
+  /// With a digest, every corrupt file is rejected. Without one, a file must be either read
+  /// completely or rejected.
   @Test
   void fileDamagedAnywhere_checked_isRefused() throws Exception {
     byte[] whole = large(1024).compacted(20).bytes();
@@ -138,7 +138,7 @@ class BackupCheckTest {
     for (int i = 0; i < 1000; i++) {
       Path file = write(Damages.damage(whole, random));
       assertThatThrownBy(() -> BackupCheck.of(file, DigestRule.DEMANDED))
-          .as("damage %d with seed %d", i, seed)
+          .as("corruption %d with seed %d", i, seed)
           .isInstanceOf(DamagedBackup.class);
       try {
         accepted += BackupCheck.of(file, DigestRule.IGNORED).keys() >= 0 ? 1 : 0;

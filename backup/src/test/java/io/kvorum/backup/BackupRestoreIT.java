@@ -275,8 +275,8 @@ class BackupRestoreIT {
     }
   }
 
-  /// Some damages can only be found with the digest. What is restored without it must at least be a
-  /// consistent store.
+  /// Some corruption is detectable only by the digest. A restore without the digest must still
+  /// produce a consistent store.
   @Test
   void damagedFile_restoredWithoutItsDigest_isRefusedOrConsistent() throws Exception {
     byte[] whole = new RandomHistory(5, 400).backup().bytes();

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 
 class BoltWriterTest {
 
-  /// Rows with ascending keys, and values of up to `maxBytes`.
+  /// Returns rows with ascending keys and values of up to `maxBytes`.
   private static List<Row> rows(int count, int maxBytes, long seed) {
     Random random = new Random(seed);
     List<Row> rows = new ArrayList<>();
@@ -50,8 +50,8 @@ class BoltWriterTest {
     content.put(Bucket.ALARM, rows(1, 10, 1));
     content.put(Bucket.AUTH_USERS, rows(200, 100, 2)); // a few leaves
     content.put(Bucket.KEY, rows(60_000, 60, 3)); // three levels
-    content.put(Bucket.LEASE, rows(500, 0, 4)); // as many elements as a page can have
-    content.put(Bucket.META, rows(40, 40_000, 5)); // larger than pages
+    content.put(Bucket.LEASE, rows(500, 0, 4)); // the maximum number of elements per page
+    content.put(Bucket.META, rows(40, 40_000, 5)); // larger than a page
 
     Map<String, List<Row>> read = writtenAndRead(content);
 

@@ -3,11 +3,11 @@ package io.kvorum.backup;
 import java.util.Arrays;
 import java.util.SplittableRandom;
 
-/// Damages files in many ways.
+/// Corrupts files in various ways.
 public final class Damages {
   private Damages() {}
 
-  /// Cuts a file, flips a bit, or overwrites a part with zeros or noise.
+  /// Truncates the data, flips a bit, or overwrites a region with zeros or random bytes.
   public static byte[] damage(byte[] whole, SplittableRandom random) {
     int at = random.nextInt(whole.length);
     byte[] damaged = whole.clone();

@@ -11,8 +11,7 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 
-/// A random history of a few keys, with the state after each revision, and the backup that a store
-/// with this history would have.
+/// A random history over a few keys, with the state at each revision and the matching backup.
 public final class RandomHistory {
   private record Row(long main, long sub, boolean isDelete, KeyValue pair) {}
 
@@ -21,7 +20,7 @@ public final class RandomHistory {
   private final NavigableMap<Long, NavigableMap<String, KeyValue>> states = new TreeMap<>();
   private final long compacted;
 
-  /// @param revisions how many changes there are; about a third of them is compacted
+  /// @param revisions the number of revisions; about a third of them are compacted
   public RandomHistory(long seed, int revisions) {
     this.random = new SplittableRandom(seed);
     NavigableMap<String, KeyValue> state = new TreeMap<>();
@@ -72,13 +71,14 @@ public final class RandomHistory {
     return Objects.requireNonNull(states.get(revision));
   }
 
-  /// The pairs at a revision in the order of their keys.
+  /// Returns the key-values at a revision, in key order.
   public List<KeyValue> at(long revision) {
     return List.copyOf(stateAt(revision).values());
   }
 
-  /// The backup. Of the compacted part, it has what is still alive and the events of the compacted
-  /// revision; and of some keys older versions, as a compaction leaves them that was interrupted.
+  /// Returns the backup. From the compacted history it retains the live versions and the events at
+  /// the compacted revision, plus older versions of some keys, as an interrupted compaction would
+  /// leave.
   public TestBackup backup() {
     TestBackup backup = new TestBackup(4096);
     if (compacted > 0) {

@@ -13,8 +13,8 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/// Reads a small bbolt database as spec/snapshot-file.md §2 describes it, and checks everything on
-/// the way. It shares no code with the program, so the numbers are written out here.
+/// Reads and validates a small bbolt database according to spec/snapshot-file.md §2. Deliberately
+/// shares no code with the implementation, hence the literal offsets.
 final class ReadBack {
   private static final int PAGE = 4096;
 
@@ -69,7 +69,7 @@ final class ReadBack {
     return hash;
   }
 
-  /// Reads a page and all below it. Returns its first key.
+  /// Reads a page and its subtree, and returns the first key.
   private ByteString read(int page, List<Row> rows, int flags) {
     int start = page * PAGE;
     assertThat(file.getLong(start)).isEqualTo(page);

@@ -15,7 +15,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Tests when backups are written and deleted. The test controls the time and the background work.
+/// Tests when backups are written and deleted, using a manual clock and executor.
 class ScheduledBackupsTest {
   private static final Duration HOUR = Duration.ofHours(1);
 
@@ -58,7 +58,7 @@ class ScheduledBackupsTest {
     return new BackupFacts(revision, 1, Files.size(file), 0, "3.7.0");
   }
 
-  /// Lets time pass, and does the work that is due then.
+  /// Advances the clock and runs the work that is due.
   private void tick(ScheduledBackups backups, Duration by) {
     now = now.plus(by);
     backups.tick(clock.advance(by));

@@ -101,7 +101,7 @@ class StoreBackupsTest {
   private Map<String, List<Row>> backedUp() throws IOException {
     Path file = directory.resolve("backup");
     backups.writeTo(file);
-    var _ = BackupCheck.of(file, DigestRule.DEMANDED); // or it is damaged
+    var _ = BackupCheck.of(file, DigestRule.DEMANDED); // throws if the file is corrupt
     byte[] bytes = Files.readAllBytes(file);
     return ReadBack.of(Arrays.copyOf(bytes, bytes.length - DIGEST_BYTES));
   }
@@ -208,10 +208,10 @@ class StoreBackupsTest {
         .isEqualTo(MessageDigest.getInstance("SHA-256").digest(Arrays.copyOf(bytes, size)));
   }
 
-  /// Runs an action at every check, and collects the pieces.
+  /// Runs an action on every check and collects the chunks.
   private record Collector(StoreCheckpoint.Receiver<Integer> atCheck, ByteString.Output pieces)
       implements StoreBackups.Target {
-    /// @param atCheck gets the number of bytes so far
+    /// @param atCheck receives the number of bytes so far
     Collector(StoreCheckpoint.Receiver<Integer> atCheck) {
       this(atCheck, ByteString.newOutput());
     }

@@ -18,12 +18,9 @@ import java.util.List;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 
-/// Builds backups for tests as spec/snapshot-file.md describes them. It shares no code with the
-/// reader and the real writer, and keeps everything in memory.
-@SuppressWarnings({
-  "NullAway",
-  "ByteBufferBackingArray"
-}) // all maps have the keys that are asked for
+/// Builds test backups in memory according to spec/snapshot-file.md. Shares no code with the
+/// production reader or writer.
+@SuppressWarnings({"NullAway", "ByteBufferBackingArray"}) // every key looked up is present
 public final class TestBackup {
   private static final List<String> BUCKETS =
       List.of(
@@ -41,10 +38,10 @@ public final class TestBackup {
 
   private final int pageBytes;
   private final NavigableMap<String, NavigableMap<byte[], byte[]>> buckets = new TreeMap<>();
-  private final List<byte[]> pages = new ArrayList<>(); // with their further pages
+  private final List<byte[]> pages = new ArrayList<>(); // including their overflow pages
   private long pageCount;
 
-  /// @param pageBytes the size of a page, a power of two
+  /// @param pageBytes the page size, a power of two
   public TestBackup(int pageBytes) {
     this.pageBytes = pageBytes;
     BUCKETS.forEach(name -> buckets.put(name, new TreeMap<>(Arrays::compareUnsigned)));
@@ -97,7 +94,7 @@ public final class TestBackup {
     return Files.write(file, bytes());
   }
 
-  /// The file with its digest.
+  /// Returns the file contents with the digest.
   public byte[] bytes() {
     byte[] database = database();
     byte[] all = Arrays.copyOf(database, database.length + 32);
@@ -110,7 +107,7 @@ public final class TestBackup {
     return all;
   }
 
-  /// The file without the digest.
+  /// Returns the file contents without the digest.
   public byte[] database() {
     pages.clear();
     pageCount = 2; // the meta pages
@@ -153,7 +150,7 @@ public final class TestBackup {
   @SuppressWarnings("ArrayRecordComponent") // never compared
   private record Child(byte[] first, long page) {}
 
-  /// Writes a tree, and returns the number of its root.
+  /// Writes a tree and returns its root page ID.
   private long tree(NavigableMap<byte[], byte[]> rows) {
     List<Child> level = leaves(rows, 0);
     while (level.size() > 1) {
@@ -204,7 +201,7 @@ public final class TestBackup {
     return page.getLong(0);
   }
 
-  /// Adds a page with its head, and with as many further pages as its content needs.
+  /// Adds a page with its header and as many overflow pages as its content needs.
   private ByteBuffer page(int flags, int count, int contentBytes) {
     int further = (HEAD_BYTES + contentBytes - 1) / pageBytes;
     ByteBuffer page = little((1 + further) * pageBytes);

@@ -19,8 +19,8 @@ import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.stream.LongStream;
 
-/// A group of Raft cores in one thread. Its disks, network and state machines take no time, so only
-/// the cost of the cores themselves is left.
+/// A single-threaded Raft group with instantaneous storage, network and state machines, which
+/// isolates the cost of the Raft cores.
 final class CoreGroup {
   private static final EntryId BASE = new EntryId(1, 1);
 
@@ -53,7 +53,7 @@ final class CoreGroup {
     }
   }
 
-  /// Proposes this many commands together, and commits them on every member.
+  /// Proposes a batch of commands and commits them on every member.
   void commit(int commands, ByteString payload) {
     for (int i = 0; i < commands; i++) {
       step(0, new Input.Propose(++tokens, payload));
@@ -69,7 +69,7 @@ final class CoreGroup {
     }
   }
 
-  /// Makes one linearizable read at the leader.
+  /// Performs one linearizable read on the leader.
   void read() {
     step(0, new Input.ReadIndex(++tokens));
     settle();
@@ -79,7 +79,7 @@ final class CoreGroup {
     return cores[cores.length - 1].commitIndex();
   }
 
-  /// How many inputs all members together have processed.
+  /// The total number of inputs processed by all members.
   long steps() {
     return steps;
   }

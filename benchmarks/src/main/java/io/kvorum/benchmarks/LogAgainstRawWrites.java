@@ -26,11 +26,11 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 
-/// Compares the log with the lowest possible cost: one write and one sync of the same bytes to an
-/// existing file. Both are measured by turns, so that a change in the speed of the disk affects
-/// both, and their medians are compared.
+/// Compares log appends with a baseline of one write and one fsync of the same bytes to an existing
+/// file. Measurements are interleaved so that variations in disk speed affect both, and their
+/// medians are compared.
 ///
-/// Argument: a directory on the disk to be measured.
+/// Takes one argument: a directory on the disk under test.
 public final class LogAgainstRawWrites {
   private static final int[] BATCHES = {1, 8, 64, 512};
   private static final int PAYLOAD_BYTES = 256;

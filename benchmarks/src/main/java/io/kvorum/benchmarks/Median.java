@@ -2,8 +2,7 @@ package io.kvorum.benchmarks;
 
 import java.util.List;
 
-/// Computes the median of figures. If their number is even, it is the mean of the two in the
-/// middle.
+/// Computes the median. For an even number of samples, this is the mean of the middle two.
 public final class Median {
   private Median() {}
 

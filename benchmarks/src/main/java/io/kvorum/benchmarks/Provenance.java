@@ -7,7 +7,7 @@ import java.nio.file.Path;
 import java.time.LocalDate;
 import java.time.ZoneOffset;
 
-/// Describes when, from which commit and on which machine figures were measured.
+/// Describes the date, commit and machine of a benchmark run.
 public final class Provenance {
   private Provenance() {}
 
@@ -21,7 +21,7 @@ public final class Provenance {
     return said.matches("[0-9a-f]+") ? said : "unknown commit";
   }
 
-  /// Returns the first line that a program prints.
+  /// Runs a command and returns the first line of its output.
   public static String said(String... command) throws IOException {
     Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
     String said = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);

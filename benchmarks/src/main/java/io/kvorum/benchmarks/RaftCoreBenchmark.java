@@ -16,8 +16,8 @@ import org.openjdk.jmh.annotations.Setup;
 import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.Warmup;
 
-/// Measures the Raft core alone, with all members in one thread: commits of batches, and reads.
-/// With `-prof gc` it also shows the bytes that all members together allocate per operation.
+/// Measures batched commits and reads in the Raft core, with all members on one thread. With `-prof
+/// gc`, also reports the bytes allocated per operation across all members.
 @BenchmarkMode(Mode.Throughput)
 @OutputTimeUnit(TimeUnit.SECONDS)
 @Warmup(iterations = 3, time = 2)
@@ -35,7 +35,7 @@ public class RaftCoreBenchmark {
 
   private CoreGroup group = new CoreGroup(1);
 
-  /// Counts the work that one operation consists of.
+  /// Auxiliary counters for the work done per operation.
   @AuxCounters
   @State(Scope.Thread)
   public static class Rates {

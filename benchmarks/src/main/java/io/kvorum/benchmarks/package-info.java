@@ -1,6 +1,6 @@
-/// Benchmarks: JMH benchmarks of single data structures, and comparisons with etcd in the same run.
-/// They are not tests, so no figure fails a build. `benchmarks/README.md` explains how to run them.
-/// `benchmarks/results` contains results with their machine and commit.
+/// JMH microbenchmarks and side-by-side comparisons with etcd. These are not tests: no result fails
+/// the build. See `benchmarks/README.md` for how to run them, and `benchmarks/results` for results
+/// with their machine and commit.
 @NullMarked
 package io.kvorum.benchmarks;
 

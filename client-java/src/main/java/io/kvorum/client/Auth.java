@@ -38,8 +38,8 @@ import io.kvorum.proto.etcd.AuthUserRevokeRoleRequest;
 import io.kvorum.proto.etcd.AuthUserRevokeRoleResponse;
 import java.util.concurrent.CompletableFuture;
 
-/// Users, roles and permissions. Users have roles, and roles have permissions for ranges of keys.
-/// Users and roles have effect once access control is on.
+/// Manages users, roles and permissions. Users are granted roles, and roles are granted permissions
+/// on key ranges. They are enforced only while auth is enabled.
 public final class Auth {
   private final Calls calls;
 
@@ -47,18 +47,18 @@ public final class Auth {
     this.calls = calls;
   }
 
-  /// Turns access control on: from now on, every request needs a user with the right to make it.
-  /// There must be a user `root` with the role `root`.
+  /// Enables auth, after which every request requires an authorized user. A `root` user with the
+  /// `root` role must exist.
   public CompletableFuture<AuthEnableResponse> enable() {
     return calls.write(AuthGrpc.getAuthEnableMethod(), AuthEnableRequest.getDefaultInstance());
   }
 
-  /// Turns access control off. Everybody may do everything then.
+  /// Disables auth, which allows all requests.
   public CompletableFuture<AuthDisableResponse> disable() {
     return calls.write(AuthGrpc.getAuthDisableMethod(), AuthDisableRequest.getDefaultInstance());
   }
 
-  /// Asks whether access control is on. The answer also has the revision of the users and roles.
+  /// Returns whether auth is enabled, and the auth revision.
   public CompletableFuture<AuthStatusResponse> status() {
     return calls.read(AuthGrpc.getAuthStatusMethod(), AuthStatusRequest.getDefaultInstance());
   }
@@ -69,7 +69,8 @@ public final class Auth {
         AuthUserAddRequest.newBuilder().setName(name).setPassword(password).build());
   }
 
-  /// Adds a user who identifies himself with a certificate. His name is its common name.
+  /// Adds a user who authenticates with a client certificate. The name must be the certificate's
+  /// common name.
   public CompletableFuture<AuthUserAddResponse> addUserWithoutPassword(String name) {
     return calls.write(
         AuthGrpc.getUserAddMethod(),
@@ -84,7 +85,7 @@ public final class Auth {
         AuthGrpc.getUserDeleteMethod(), AuthUserDeleteRequest.newBuilder().setName(name).build());
   }
 
-  /// Changes the password of a user, who has to log in again.
+  /// Changes a user's password. The user must then re-authenticate.
   public CompletableFuture<AuthUserChangePasswordResponse> changePassword(
       String name, String password) {
     return calls.write(
@@ -92,7 +93,7 @@ public final class Auth {
         AuthUserChangePasswordRequest.newBuilder().setName(name).setPassword(password).build());
   }
 
-  /// Asks for the roles of a user.
+  /// Returns a user's roles.
   public CompletableFuture<AuthUserGetResponse> user(String name) {
     return calls.read(
         AuthGrpc.getUserGetMethod(), AuthUserGetRequest.newBuilder().setName(name).build());
@@ -119,13 +120,13 @@ public final class Auth {
         AuthGrpc.getRoleAddMethod(), AuthRoleAddRequest.newBuilder().setName(name).build());
   }
 
-  /// Deletes a role, and takes it from all users.
+  /// Deletes a role and revokes it from all users.
   public CompletableFuture<AuthRoleDeleteResponse> deleteRole(String name) {
     return calls.write(
         AuthGrpc.getRoleDeleteMethod(), AuthRoleDeleteRequest.newBuilder().setRole(name).build());
   }
 
-  /// Asks for the permissions of a role.
+  /// Returns a role's permissions.
   public CompletableFuture<AuthRoleGetResponse> role(String name) {
     return calls.read(
         AuthGrpc.getRoleGetMethod(), AuthRoleGetRequest.newBuilder().setRole(name).build());
@@ -135,8 +136,7 @@ public final class Auth {
     return calls.read(AuthGrpc.getRoleListMethod(), AuthRoleListRequest.getDefaultInstance());
   }
 
-  /// Grants a permission to all users who have a role. It takes the place of one for the same
-  /// range.
+  /// Grants a permission to a role, replacing any existing permission for the same range.
   public CompletableFuture<AuthRoleGrantPermissionResponse> grantPermission(
       String role, Permission permission) {
     return calls.write(
@@ -144,7 +144,7 @@ public final class Auth {
         AuthRoleGrantPermissionRequest.newBuilder().setName(role).setPerm(permission).build());
   }
 
-  /// Takes a permission from a role. `key` and `rangeEnd` must be those with which it was granted.
+  /// Revokes a permission from a role. `key` and `rangeEnd` must match the grant exactly.
   public CompletableFuture<AuthRoleRevokePermissionResponse> revokePermission(
       String role, ByteString key, ByteString rangeEnd) {
     return calls.write(

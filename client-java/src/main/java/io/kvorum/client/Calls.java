@@ -18,11 +18,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// Makes unary calls with fail-over. A call is attempted at one endpoint after the other until
-/// there is an answer, an error that another attempt would not change, or the deadline has passed.
-/// A write is attempted again only if the last attempt certainly had no effect.
+/// Executes unary RPCs with failover. A call is retried on successive endpoints until it succeeds,
+/// fails with a non-retryable error, or exceeds its deadline. A write is retried only if the
+/// previous attempt is known to have had no effect.
 final class Calls {
-  /// How often a call logs in again. Users and roles may change between a login and the call.
+  /// Maximum number of re-authentications per call. Users and roles can change between
+  /// authentication and the call.
   private static final int MAX_LOGINS = 3;
 
   private final Resources resources;
@@ -35,10 +36,11 @@ final class Calls {
 
   private enum Kind {
     READ,
-    /// A read that a member without a leader may answer, too.
+    /// A read that a member can serve without a leader.
     LOCAL_READ,
     WRITE,
-    /// A write whose answer holds pairs. The server may fail to read them after it has written.
+    /// A write whose response contains key-values. The server can fail to read them after applying
+    /// the write.
     WRITE_THEN_READ
   }
 
@@ -58,7 +60,7 @@ final class Calls {
     return new Call<>(method, request, Kind.WRITE_THEN_READ).start();
   }
 
-  /// Reads an answer that consists of many messages.
+  /// Executes a server-streaming read and collects all messages.
   <Q, R> CompletableFuture<List<R>> readAll(MethodDescriptor<Q, R> method, Q request) {
     List<R> messages = new ArrayList<>();
     return new LongAnswer<>(method, request, Kind.READ, messages::add)
@@ -66,8 +68,9 @@ final class Calls {
         .thenApply(last -> messages);
   }
 
-  /// Passes the messages of an answer to `receiver`, one at a time. The next one is requested when
-  /// `receiver` returns. If it throws, the call fails, with that as the cause.
+  /// Executes a server-streaming read and passes each message to `receiver`. The next message is
+  /// requested only after `receiver` returns. If it throws, the call fails with that exception as
+  /// the cause.
   ///
   /// @return the last message
   <Q, R> CompletableFuture<R> readEachLocally(
@@ -79,8 +82,7 @@ final class Calls {
     return kind == Kind.LOCAL_READ ? endpoint : Resources.requiringLeader(endpoint);
   }
 
-  /// A call whose answer consists of many messages. Makes a single attempt, or two if the client
-  /// has to log in again.
+  /// A server-streaming call. It is not retried, except once to re-authenticate.
   private final class LongAnswer<Q, R> {
     private final MethodDescriptor<Q, R> method;
     private final Q request;
@@ -135,7 +137,7 @@ final class Calls {
     }
   }
 
-  /// One call with all its attempts. They follow each other: no two run at the same time.
+  /// A unary call and its retries. Attempts never overlap.
   private final class Call<Q, R> {
     private final MethodDescriptor<Q, R> method;
     private final Q request;
@@ -143,7 +145,7 @@ final class Calls {
     private final long deadlineNanos = System.nanoTime() + timeout.toNanos();
     private final CompletableFuture<R> result = new CompletableFuture<>();
     private volatile @Nullable ClientCall<Q, R> running;
-    private int tlsMistakes; // in a row
+    private int tlsMistakes; // consecutive
     private int logins;
 
     Call(MethodDescriptor<Q, R> method, Q request, Kind kind) {
@@ -202,7 +204,7 @@ final class Calls {
     private void cancelIfGivenUp() {
       ClientCall<Q, R> call = running;
       if (result.isCancelled() && call != null) {
-        call.cancel("given up by the caller", null);
+        call.cancel("canceled by the caller", null);
       }
     }
 
@@ -240,16 +242,16 @@ final class Calls {
     }
   }
 
-  /// Records how far the request got. A request that has not been sent cannot have had an effect.
+  /// Tracks whether the request was sent. An unsent request cannot have taken effect.
   private static final class SendTracer extends ClientStreamTracer.Factory {
     private volatile boolean isHandedOver;
     private volatile boolean isOnItsWay;
 
-    /// Whether the server may have received the request of an attempt that failed.
+    /// Whether the server might have received the request of a failed attempt.
     ///
-    /// If a connection closes before gRPC has begun to send a call on it, the call fails with
-    /// UNAVAILABLE. Any other code leaves open whether the request was sent: a cancelled call may
-    /// lose its stream before it learns that its headers have left.
+    /// If the connection closes before gRPC starts sending the call, the call fails with
+    /// UNAVAILABLE. Any other code is inconclusive: a canceled call can lose its stream before it
+    /// is notified that its headers were sent.
     boolean mayHaveArrived(Status failure) {
       return isHandedOver && (isOnItsWay || failure.getCode() != Status.Code.UNAVAILABLE);
     }

@@ -22,11 +22,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// A client of one cluster. It opens its own connections when they are needed, and may be shared
-/// between threads.
+/// A client for one cluster. Connects lazily and is thread-safe.
 ///
-/// All calls go to one endpoint, which is the first one given to begin with. When a call there
-/// fails because of the member, this call and all later ones use the next endpoint.
+/// All calls go to a single endpoint, initially the first. If a call fails because of that member,
+/// the client fails over to the next endpoint for this and all later calls.
 public final class Client implements AutoCloseable {
   private static final int IDLE_THREAD_SECONDS = 10;
 
@@ -73,22 +72,22 @@ public final class Client implements AutoCloseable {
     if (!endpoints.areEncrypted() && !builder.sendsSecretsUnencrypted) {
       endpoints.close();
       throw new IllegalArgumentException(
-          "everybody in the network could read the password or token: use https, or"
-              + " sendSecretsUnencrypted()");
+          "the password or token would be sent in plaintext: use https or"
+              + " allowPlaintextCredentials()");
     }
     return Optional.of(new Login(identity, endpoints::current));
   }
 
-  /// Creates a client with the standard settings. Over `https`, the servers' certificates must be
-  /// from an authority that the JDK trusts. [#builder] allows others.
+  /// Creates a client with default settings. With `https`, server certificates must be issued by a
+  /// CA in the JDK's trust store; use [#builder] to trust other CAs.
   ///
-  /// @param endpoints `https://host:port`, `http://host:port`, `host:port` or another form of
-  ///   [Endpoint], in order of preference
+  /// @param endpoints `https://host:port`, `http://host:port`, `host:port` or any other [Endpoint]
+  ///   syntax, in order of preference
   public static Client of(String... endpoints) {
     return builder(endpoints).build();
   }
 
-  /// Like [#of], but lets the caller change settings before the client is built.
+  /// Returns a builder for a client with custom settings. See [#of] for the endpoint syntax.
   public static Builder builder(String... endpoints) {
     return new Builder(List.of(endpoints));
   }
@@ -98,7 +97,7 @@ public final class Client implements AutoCloseable {
         (thread, error) -> thread.getUncaughtExceptionHandler().uncaughtException(thread, error));
   }
 
-  // Idle threads end by themselves. So no task is ever refused, and there is nothing to close.
+  // Idle threads time out, so tasks are never rejected and the pool needs no shutdown.
 
   private static Executor threadsOnDemand() {
     return new ThreadPoolExecutor(
@@ -151,7 +150,7 @@ public final class Client implements AutoCloseable {
     return maintenance;
   }
 
-  /// The threads that run completions and listeners ([Builder#executor]).
+  /// The executor that runs future callbacks and listeners; see [Builder#executor].
   public Executor executor() {
     return executor;
   }
@@ -160,7 +159,7 @@ public final class Client implements AutoCloseable {
     return endpoints.isClosed();
   }
 
-  /// Ends all watches and keep-alives, and fails the calls in progress. Does not revoke leases.
+  /// Closes all watches and keep-alives and fails in-flight calls. Does not revoke leases.
   @Override
   public void close() {
     watch.close();
@@ -168,30 +167,29 @@ public final class Client implements AutoCloseable {
     endpoints.close();
   }
 
-  /// The settings of a client.
+  /// Configures and builds a client.
   ///
-  /// An endpoint that begins with `https://` is connected with TLS, and one that begins with
-  /// `http://` without. One that has no scheme is connected with TLS if any of
-  /// [#trustedAuthorities], [#certificate], [#serverName] and [#trustAnyServer] is set.
+  /// `https://` endpoints use TLS and `http://` endpoints use plaintext. An endpoint without a
+  /// scheme uses TLS if any of [#trustedAuthorities], [#certificate], [#serverName] or
+  /// [#trustAnyServer] is set.
   ///
   /// ```java
   /// Client client =
   ///     Client.builder("https://n1:2379", "https://n2:2379")
-  ///         .trustedAuthorities(Path.of("ca.crt"))
+  ///         .trustedCertificates(Path.of("ca.crt"))
   ///         .certificate(Path.of("client.crt"), Path.of("client.key"))
   ///         .build();
   /// ```
   ///
-  /// The files are in PEM form, and are read again every second, so certificates can be replaced
-  /// while the client is in use. New connections use the new ones. If these cannot be used, the old
-  /// ones stay in force, and a warning is logged (`System.Logger`).
+  /// The files are in PEM format and are reloaded every second, so certificates can be rotated
+  /// while the client is running. New connections use the new certificates. If those are invalid,
+  /// the client keeps the previous ones and logs a warning to `System.Logger`.
   ///
-  /// While a cluster is switched over to TLS, list both URLs of each member. The client uses the
-  /// one that works.
+  /// While migrating a cluster to TLS, list both URLs of each member. The client uses whichever
+  /// works.
   ///
-  /// If client and servers cannot connect because of their certificates or URLs, the first calls
-  /// fail at once. Once a call has succeeded, the client assumes that certificates are being
-  /// replaced, and tries again until the call's time limit.
+  /// A certificate or URL mismatch makes the first calls fail fast. Once a call has succeeded, the
+  /// client assumes that certificates are being rotated and retries until the call times out.
   public static final class Builder {
     private final List<String> endpoints;
     private Duration callTimeout = Duration.ofSeconds(10);
@@ -212,11 +210,11 @@ public final class Client implements AutoCloseable {
       this.endpoints = endpoints;
     }
 
-    /// The time limit of a call with all its attempts; 10 s unless set. A server waits up to 7 s
-    /// before it reports that a write timed out, so a shorter limit makes more outcomes unknown.
+    /// Sets the timeout of a call, including retries. Defaults to 10 s. A server takes up to 7 s to
+    /// report that a write timed out, so a shorter timeout leads to more unknown outcomes.
     public Builder callTimeout(Duration timeout) {
       if (timeout.isNegative() || timeout.isZero()) {
-        throw new IllegalArgumentException("timeout of " + timeout);
+        throw new IllegalArgumentException("timeout must be positive: " + timeout);
       }
       callTimeout = timeout;
       return this;
@@ -227,15 +225,14 @@ public final class Client implements AutoCloseable {
       return this;
     }
 
-    /// The size of the largest answer that the client accepts; 64 MiB unless set. A call with a
-    /// larger answer fails.
+    /// Sets the maximum response size. Defaults to 64 MiB. A call with a larger response fails.
     public Builder maxAnswerBytes(int bytes) {
       maxAnswerBytes = bytes;
       return this;
     }
 
-    /// The executor that runs completions and listeners. They may block if it has enough threads.
-    /// Unless set, the client creates threads when it needs them. The executor must not refuse
+    /// Sets the executor for future callbacks and listeners, which can block if it has enough
+    /// threads. By default, the client creates threads on demand. The executor must not reject
     /// tasks while the client is open.
     public Builder executor(Executor threads) {
       executor = threads;
@@ -249,49 +246,47 @@ public final class Client implements AutoCloseable {
       return this;
     }
 
-    /// The event loops that run the connections. The caller closes them after the client. Unless
-    /// set, all clients of the process share event loops, whose threads end one second after the
-    /// last client was closed. Unix domain sockets always use an event loop of their own.
+    /// Sets the event loops for connections. The caller must shut them down after closing the
+    /// client. By default, all clients in the process share event loops, whose threads exit one
+    /// second after the last client closes. Unix domain sockets always use a dedicated event loop.
     public Builder eventLoops(EventLoopGroup loops, Class<? extends SocketChannel> channelType) {
       eventLoops = channel -> channel.eventLoopGroup(loops).channelType(channelType);
       return this;
     }
 
-    /// The authorities that must have issued the servers' certificates. Unless set, these are the
-    /// authorities that the JDK trusts.
+    /// Sets the CA certificates used to verify servers. Defaults to the JDK's trust store.
     public Builder trustedAuthorities(Path file) {
       authorities = file;
       return this;
     }
 
-    /// The certificate with which the client identifies itself, followed by those of intermediate
-    /// authorities, and the private key. Unless set, the client presents none, and servers that
-    /// demand one refuse it. The key must not be encrypted.
+    /// Sets the client certificate, followed by any intermediate CAs, and its unencrypted private
+    /// key. By default, the client presents no certificate and is rejected by servers that require
+    /// one.
     public Builder certificate(Path certificateFile, Path keyFile) {
       certificate = certificateFile;
       key = keyFile;
       return this;
     }
 
-    /// The name for which the servers' certificates must be valid. Unless set, it is the host of
-    /// each endpoint.
+    /// Sets the name to verify server certificates against. Defaults to the host of each endpoint.
     public Builder serverName(String name) {
       serverName = name;
       return this;
     }
 
-    /// Accepts all servers, whatever their certificates are. Whoever controls the network can then
-    /// read and change everything, so this is only for tests.
+    /// Disables server certificate verification. This allows man-in-the-middle attacks, so use it
+    /// only in tests.
     public Builder trustAnyServer() {
       trustsAnyServer = true;
       return this;
     }
 
-    /// The user who makes the calls. The client logs in before the first one, and again when its
-    /// login is outdated. Unless set, the servers know the user by the common name of the client's
-    /// certificate, if at all.
+    /// Sets the user name and password. The client authenticates before the first call and again
+    /// whenever its token becomes invalid. Without credentials, servers identify the user by the
+    /// common name of the client certificate, if at all.
     ///
-    /// All endpoints must be `https`, because of the password.
+    /// All endpoints must use `https` to protect the password.
     public Builder credentials(String name, String password) {
       identity =
           new Login.Identity.Password(
@@ -299,15 +294,15 @@ public final class Client implements AutoCloseable {
       return this;
     }
 
-    /// Like [#credentials], for a user who has a token already, for example a JSON Web Token. When
-    /// it has expired, all calls fail.
+    /// Like [#credentials], but uses an existing token, such as a JSON Web Token. All calls fail
+    /// once it expires.
     public Builder token(String token) {
       identity = new Login.Identity.Token(token);
       return this;
     }
 
-    /// Allows [#credentials] and [#token] for endpoints without TLS. Whoever can read the network's
-    /// traffic can then act for the user.
+    /// Allows [#credentials] and [#token] over plaintext connections. An eavesdropper can then
+    /// impersonate the user.
     public Builder sendSecretsUnencrypted() {
       sendsSecretsUnencrypted = true;
       return this;
@@ -322,10 +317,10 @@ public final class Client implements AutoCloseable {
           trustsAnyServer);
     }
 
-    /// Creates the client. It connects when it makes its first call.
+    /// Builds the client. It connects on the first call.
     ///
-    /// @throws IllegalArgumentException if an endpoint is malformed, or a file of certificates
-    ///   cannot be used; the message says which
+    /// @throws IllegalArgumentException if an endpoint is malformed or a certificate file is
+    ///   invalid; the message identifies which
     public Client build() {
       return new Client(this);
     }

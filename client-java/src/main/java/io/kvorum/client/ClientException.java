@@ -2,22 +2,21 @@ package io.kvorum.client;
 
 import io.grpc.Status;
 
-/// Says why a call failed, and whether it may have taken effect.
+/// Signals that a call failed, and indicates whether it might have taken effect.
 ///
-/// If client and server could not connect because their certificates or URLs do not fit, the
-/// message says what is wrong, and [#getCause] returns an [javax.net.ssl.SSLException].
+/// If the connection failed because of a certificate or URL mismatch, the message describes the
+/// problem and [#getCause] returns an [javax.net.ssl.SSLException].
 public class ClientException extends RuntimeException {
   private static final long serialVersionUID = 1;
 
-  /// What is known about the effect of a failed call.
+  /// Whether a failed call took effect.
   public enum Outcome {
-    /// The call took effect, but its answer was lost.
+    /// The call took effect, but its response was lost.
     DONE,
-    /// The call had no effect and never will have: it may safely be made again. Failed reads always
-    /// have this outcome.
+    /// The call did not and will not take effect, so it is safe to retry. Failed reads always have
+    /// this outcome.
     NOT_DONE,
-    /// The call may have taken effect, or may still do so. Make it again only if it does no harm to
-    /// carry it out twice.
+    /// The call might have taken effect, or still might. Retry it only if it is idempotent.
     UNKNOWN
   }
 
@@ -39,7 +38,7 @@ public class ClientException extends RuntimeException {
     return outcome;
   }
 
-  /// The gRPC status code. [#getMessage] returns the server's text.
+  /// The gRPC status code. [#getMessage] returns the server's error message.
   public Status.Code code() {
     return code;
   }

@@ -4,8 +4,8 @@ import io.grpc.Status;
 import io.kvorum.proto.etcd.ResponseHeader;
 import io.kvorum.proto.etcd.WatchResponse;
 
-/// A watch asked for history that has been compacted. To go on, read the keys, and watch from the
-/// revision of that answer plus one.
+/// Signals that a watch requested a compacted revision. To recover, read the keys again and watch
+/// from that response's revision plus one.
 public final class CompactedException extends ClientException {
   private static final long serialVersionUID = 1;
 
@@ -21,12 +21,12 @@ public final class CompactedException extends ClientException {
     this.header = response.getHeader();
   }
 
-  /// The oldest revision from which a watch can still begin.
+  /// The oldest revision that a watch can still start from.
   public long compactedRevision() {
     return compactedRevision;
   }
 
-  /// The header of the response with which the server ended the watch.
+  /// The header of the response that canceled the watch.
   public ResponseHeader header() {
     return header;
   }

@@ -18,7 +18,7 @@ public record Delete(DeleteRangeRequest request) implements Op {
     return of(KeyRange.prefix(prefix));
   }
 
-  /// Asks for the deleted pairs in the answer.
+  /// Includes the deleted key-values in the response.
   public Delete withPrevious() {
     return new Delete(request.toBuilder().setPrevKv(true).build());
   }

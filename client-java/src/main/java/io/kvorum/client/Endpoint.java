@@ -36,7 +36,7 @@ public final class Endpoint {
 
   /// Parses an endpoint.
   ///
-  /// @param defaultsToTls whether it uses TLS if its scheme is missing or `unix`
+  /// @param defaultsToTls whether to use TLS if the scheme is missing or `unix`
   /// @throws IllegalArgumentException if `text` is malformed
   public static Endpoint parse(String text, boolean defaultsToTls) {
     Matcher socket = SOCKET.matcher(text);
@@ -92,7 +92,7 @@ public final class Endpoint {
   @SuppressWarnings("deprecation") // the alternative is to register the resolver for the whole JVM
   NettyChannelBuilder channelBuilder() {
     if (address instanceof InetSocketAddress network) {
-      // An IPv6 zone only has a meaning on this machine.
+      // An IPv6 zone is only meaningful on the local host.
       String authority = hostAndPort(network).replaceFirst("%.*]", "]");
       return NettyChannelBuilder.forTarget("dns:///" + URLEncoder.encode(authority, UTF_8))
           .nameResolverFactory(EndpointResolver.factory(authority, network));

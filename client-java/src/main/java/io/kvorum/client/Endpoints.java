@@ -19,13 +19,12 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// Holds one connection per endpoint, opened when it is first needed. All calls use the same
-/// endpoint until it fails.
+/// Holds one lazily connected channel per endpoint. All calls use the same endpoint until it fails.
 final class Endpoints implements AutoCloseable {
   private static final Duration CONNECT_LIMIT = Duration.ofSeconds(3);
 
-  /// How often an idle connection is checked, so that one that broke silently is noticed. Servers
-  /// of the etcd API refuse pings that come more often than every 5 s.
+  /// Interval between keepalive pings, which detect dead idle connections. etcd-compatible servers
+  /// reject pings that are less than 5 s apart.
   private static final Duration PING_INTERVAL = Duration.ofSeconds(10);
 
   private static final Duration PING_LIMIT = Duration.ofSeconds(5);
@@ -38,9 +37,9 @@ final class Endpoints implements AutoCloseable {
   private final @Nullable Future<?> renewal;
   private volatile boolean hasAnswered;
 
-  /// @param timer reads the files of certificates again every second
-  /// @param eventLoops chooses the event loops of TCP connections
-  /// @param options completes the settings of each connection
+  /// @param timer reloads the certificate files every second
+  /// @param eventLoops sets the event loops for TCP connections
+  /// @param options applies additional options to each channel
   Endpoints(
       List<String> endpoints,
       Certificates.Settings encryption,
@@ -83,7 +82,7 @@ final class Endpoints implements AutoCloseable {
                 certificates::renew, RENEWAL_MILLIS, RENEWAL_MILLIS, TimeUnit.MILLISECONDS);
   }
 
-  /// Whether nobody else can read what is sent to any of the endpoints.
+  /// Whether all endpoints use TLS.
   boolean areEncrypted() {
     return endpoints.stream().allMatch(Endpoint::isEncrypted);
   }
@@ -92,8 +91,8 @@ final class Endpoints implements AutoCloseable {
     return channels.size();
   }
 
-  /// The endpoint in use. [RetryPolicy] decides when to connect again, not the channel, so the
-  /// channel's own waiting time is cut short.
+  /// Returns the channel of the current endpoint. Resets gRPC's connect backoff, because
+  /// [RetryPolicy] controls when to reconnect.
   Channel current() {
     ManagedChannel channel = channels.get(current.get());
     if (channel.getState(false) == ConnectivityState.TRANSIENT_FAILURE) {
@@ -102,14 +101,14 @@ final class Endpoints implements AutoCloseable {
     return channel;
   }
 
-  /// Switches to the next endpoint, unless another call has already left `failed`.
+  /// Fails over to the next endpoint, unless another call has already moved on from `failed`.
   void leave(Channel failed) {
     int index = channels.indexOf(failed);
     current.compareAndSet(index, (index + 1) % channels.size());
   }
 
-  /// Returns the status of a call that failed at this endpoint. If the reason is a [TlsMistake],
-  /// the status says so in plain words, and has the mistake as its cause.
+  /// Translates the status of a call that failed on this endpoint. For a TLS failure, the result
+  /// has a readable description and a [TlsMistake] as its cause.
   Status explained(Channel failed, Status status) {
     Optional<TlsMistake> mistake = TlsMistake.in(status);
     if (mistake.isEmpty()) {
@@ -118,8 +117,8 @@ final class Endpoints implements AutoCloseable {
     int index = channels.indexOf(failed);
     ManagedChannel channel = channels.get(index);
     if (channel.getState(false) != ConnectivityState.READY) {
-      // Otherwise the next call would fail with this status before there is a new connection. The
-      // state may still be CONNECTING, because gRPC fails the waiting calls before it changes it.
+      // Otherwise the next call would fail with the same status before reconnecting. The state can
+      // still be CONNECTING, because gRPC fails pending calls before updating it.
       channel.enterIdle();
     }
     return Status.UNAVAILABLE
@@ -127,17 +126,17 @@ final class Endpoints implements AutoCloseable {
         .withCause(mistake.get());
   }
 
-  /// Records that a call has succeeded, so the settings are right.
+  /// Records a successful call, which proves that the configuration is correct.
   void answered() {
     if (!hasAnswered) {
       hasAnswered = true;
     }
   }
 
-  /// Whether to give up after this many failures in a row because of a [TlsMistake]. If calls have
-  /// succeeded before, certificates are probably being replaced, and it is worth waiting for.
-  /// Otherwise each endpoint gets two attempts, because a member may accept the client's key type
-  /// only on the second (decision 44).
+  /// Whether to give up after this many consecutive TLS failures ([TlsMistake]). If a call has ever
+  /// succeeded, certificates are probably being rotated, so retrying is worthwhile. Otherwise each
+  /// endpoint gets two attempts, because a member might accept the client's key type only on the
+  /// second (decision 44).
   boolean isHopeless(int tlsMistakes) {
     return !hasAnswered && tlsMistakes >= 2 * channels.size();
   }

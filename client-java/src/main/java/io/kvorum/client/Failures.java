@@ -5,9 +5,8 @@ import io.kvorum.client.ClientException.Outcome;
 import io.kvorum.client.tls.TlsMistake;
 import java.util.List;
 
-/// The one place that decides what a status means: whether the call took effect, whether another
-/// attempt may help, and whether to use another member. It knows the error texts of the etcd API. A
-/// text that it does not know leaves the outcome unknown.
+/// Classifies gRPC statuses: whether the call took effect, whether it is retryable, and whether to
+/// fail over. Relies on etcd's error messages; an unrecognized message leaves the outcome unknown.
 final class Failures {
   private static final String NO_LEADER = "etcdserver: no leader";
   private static final String TOO_MANY_REQUESTS = "etcdserver: too many requests";
@@ -20,7 +19,7 @@ final class Failures {
 
   private Failures() {}
 
-  /// The outcome of a write that failed after its request had been sent.
+  /// Returns the outcome of a write that failed after its request was sent.
   static Outcome ofSentWrite(Status status) {
     if (isOfTls(status)) {
       return Outcome.NOT_DONE;
@@ -51,48 +50,49 @@ final class Failures {
     return text.startsWith("kvorum: the request took effect") ? Outcome.DONE : Outcome.UNKNOWN;
   }
 
-  /// Like [#ofSentWrite], for a write whose answer holds pairs: the server may run out of memory
-  /// when it reads them, after it has written.
+  /// Like [#ofSentWrite], for a write whose response contains key-values. The server can run out of
+  /// memory reading them after it has applied the write.
   static Outcome ofSentWriteThenRead(Status status) {
     return text(status).equals(TOO_MANY_REQUESTS) ? Outcome.UNKNOWN : ofSentWrite(status);
   }
 
   private static Outcome ofExhaustion(String text) {
     if (text.startsWith("etcdserver: ") || text.startsWith("grpc: received message larger")) {
-      return Outcome.NOT_DONE; // refused before it was written
+      return Outcome.NOT_DONE; // rejected before the write
     }
     if (text.startsWith("gRPC message exceeds maximum size")
         || text.contains("trying to send message larger")
         || text.startsWith("kvorum: answer of ")) {
-      return Outcome.DONE; // written, but the answer is too large to send or receive
+      return Outcome.DONE; // applied, but the response is too large to send or receive
     }
     return Outcome.UNKNOWN;
   }
 
-  /// Whether client and server cannot connect until somebody changes certificates or URLs.
+  /// Whether the failure is a certificate or URL mismatch, which persists until the configuration
+  /// changes.
   static boolean isOfTls(Status status) {
     return status.getCause() instanceof TlsMistake;
   }
 
-  /// Whether the same call may succeed at another member, or a little later.
+  /// Whether the call might succeed later or on another member.
   static boolean isTransient(Status status) {
     return status.getCode() == Status.Code.UNAVAILABLE
         || text(status).equals(TOO_MANY_REQUESTS)
         || text(status).equals(LEARNER);
   }
 
-  /// Whether a call or a watch was refused because the client has to log in again.
+  /// Whether a call or watch was rejected because the client must re-authenticate.
   static boolean needsNewLogin(Status status) {
     return OUTDATED_LOGINS.stream().anyMatch(text(status)::endsWith);
   }
 
-  /// Whether a login was refused because everybody may do everything.
+  /// Whether authentication failed because auth is disabled.
   static boolean needsNoLogin(Status status) {
     return text(status).equals("etcdserver: authentication is not enabled");
   }
 
-  /// The status of a call that was not made because the login for it has failed. gRPC accepts only
-  /// some codes for that.
+  /// Converts an authentication failure into the status of the call that was waiting for it. gRPC
+  /// allows only certain codes here.
   static Status ofLogin(Status status) {
     return switch (status.getCode()) {
       case INVALID_ARGUMENT, FAILED_PRECONDITION, UNKNOWN ->
@@ -100,12 +100,12 @@ final class Failures {
       case UNIMPLEMENTED, PERMISSION_DENIED, UNAUTHENTICATED -> status;
       default ->
           Status.UNAVAILABLE
-              .withDescription("cannot log in: " + text(status))
+              .withDescription("authentication failed: " + text(status))
               .withCause(status.getCause());
     };
   }
 
-  /// Whether the failure is one of this member, so that later calls should use another one.
+  /// Whether the failure is specific to this member, so that later calls should fail over.
   static boolean isOfMember(Status status) {
     return switch (status.getCode()) {
       case UNAVAILABLE, DEADLINE_EXCEEDED, INTERNAL -> true;
@@ -113,7 +113,7 @@ final class Failures {
     };
   }
 
-  /// Whether a stream that ended with this status would end in the same way at any member.
+  /// Whether a stream that closed with this status would fail the same way on any member.
   static boolean endsStreams(Status status) {
     return switch (status.getCode()) {
       case INVALID_ARGUMENT,

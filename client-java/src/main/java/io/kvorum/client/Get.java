@@ -5,8 +5,8 @@ import io.kvorum.proto.etcd.RangeRequest.SortOrder;
 import io.kvorum.proto.etcd.RangeRequest.SortTarget;
 import io.kvorum.proto.etcd.RequestOp;
 
-/// A request that reads keys. Unless changed, it reads all keys of the range at the newest
-/// revision, and the answer is linearizable.
+/// A request that reads keys. By default, it is a linearizable read of the whole range at the
+/// current revision.
 public record Get(RangeRequest request) implements Op {
   public static Get of(KeyRange keys) {
     return new Get(RangeRequest.newBuilder().setKey(keys.key()).setRangeEnd(keys.end()).build());
@@ -20,17 +20,17 @@ public record Get(RangeRequest request) implements Op {
     return of(KeyRange.prefix(prefix));
   }
 
-  /// Returns at most this many pairs. The answer says whether there are more.
+  /// Limits the number of key-values returned. The response indicates whether there are more.
   public Get limit(long pairs) {
     return new Get(request.toBuilder().setLimit(pairs).build());
   }
 
-  /// Reads the keys as they were at a revision.
+  /// Reads the keys as of the given revision.
   public Get revision(long revision) {
     return new Get(request.toBuilder().setRevision(revision).build());
   }
 
-  /// Reads what the asked member has. This may be out of date, but works without a leader.
+  /// Reads the member's local state, which can be stale but is available without a leader.
   public Get serializable() {
     return new Get(request.toBuilder().setSerializable(true).build());
   }
@@ -43,22 +43,22 @@ public record Get(RangeRequest request) implements Op {
     return new Get(request.toBuilder().setCountOnly(true).build());
   }
 
-  /// Returns only keys that were created at `revision` or later.
+  /// Returns only keys created at or after `revision`.
   public Get createdSince(long revision) {
     return new Get(request.toBuilder().setMinCreateRevision(revision).build());
   }
 
-  /// Returns only keys that were created at `revision` or earlier.
+  /// Returns only keys created at or before `revision`.
   public Get createdUntil(long revision) {
     return new Get(request.toBuilder().setMaxCreateRevision(revision).build());
   }
 
-  /// Returns only keys that were last changed at `revision` or later.
+  /// Returns only keys last modified at or after `revision`.
   public Get changedSince(long revision) {
     return new Get(request.toBuilder().setMinModRevision(revision).build());
   }
 
-  /// Returns only keys that were last changed at `revision` or earlier.
+  /// Returns only keys last modified at or before `revision`.
   public Get changedUntil(long revision) {
     return new Get(request.toBuilder().setMaxModRevision(revision).build());
   }

@@ -5,14 +5,14 @@ import io.kvorum.proto.etcd.Compare;
 import io.kvorum.proto.etcd.Compare.CompareResult;
 import io.kvorum.proto.etcd.Compare.CompareTarget;
 
-/// A condition of a [Txn]. If it names a range, every key of the range must fulfil it.
+/// A comparison that guards a [Txn]. For a range, it must hold for every key.
 public record Guard(Compare compare) {
-  /// The key does not exist.
+  /// Holds if the key does not exist.
   public static Guard absent(String key) {
     return createRevision(KeyRange.key(key), CompareResult.EQUAL, 0);
   }
 
-  /// The key exists.
+  /// Holds if the key exists.
   public static Guard present(String key) {
     return createRevision(KeyRange.key(key), CompareResult.GREATER, 0);
   }
@@ -29,7 +29,7 @@ public record Guard(Compare compare) {
     return new Guard(of(keys, relation, CompareTarget.MOD).setModRevision(revision).build());
   }
 
-  /// Compares values byte by byte, as unsigned numbers. Never holds for a key that does not exist.
+  /// Compares values lexicographically as unsigned bytes. Never holds for a missing key.
   public static Guard value(KeyRange keys, CompareResult relation, ByteString value) {
     return new Guard(of(keys, relation, CompareTarget.VALUE).setValue(value).build());
   }

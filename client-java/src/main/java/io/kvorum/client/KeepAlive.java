@@ -8,16 +8,16 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
-/// Keeps one lease alive until it is closed or the lease is lost. Its state is owned by the
+/// Keeps one lease alive until this handle is closed or the lease is lost. State is confined to the
 /// `SynchronizationContext` of [Lease].
 ///
-/// A request is sent every third of the TTL. If a request has no answer when the next one is due,
-/// the stream is given up, and another one is opened at the next endpoint.
+/// A keep-alive request is sent every third of the TTL. If it is still unacknowledged when the next
+/// one is due, the stream is abandoned and reopened on the next endpoint.
 ///
-/// The lease counts as lost when the server says that it does not exist, or when its TTL is nearly
-/// over. The TTL counts from the moment when the last request that was answered was sent. The
-/// server got it later, and a twentieth of the TTL is left out, because clocks differ a little. So
-/// the holder of the lease knows of its end before the cluster does.
+/// The lease is considered lost when the server reports that it does not exist, or shortly before
+/// its TTL elapses. The TTL is measured from when the last acknowledged request was sent, which
+/// precedes its arrival at the server, and is shortened by 5% to allow for clock drift. The holder
+/// therefore sees the lease expire before the cluster does.
 public final class KeepAlive implements AutoCloseable {
   private static final int UNRELIABLE_PART = 20;
 
@@ -32,7 +32,7 @@ public final class KeepAlive implements AutoCloseable {
   private boolean awaiting;
   private @Nullable ScheduledHandle timer;
 
-  /// @param sinceNanos when the lease had its whole TTL, or some time before that
+  /// @param sinceNanos a time at or before the start of the lease's TTL
   KeepAlive(Lease lease, long id, Duration ttl, long sinceNanos) {
     this.lease = lease;
     this.id = id;
@@ -44,35 +44,35 @@ public final class KeepAlive implements AutoCloseable {
     return ttlNanos - ttlNanos / UNRELIABLE_PART;
   }
 
-  /// Completes with the reason when the lease is lost, or when the client was closed and renews it
-  /// no more. Never completes if this is closed before that.
+  /// Completes with the reason when the lease is lost or the client is closed. Never completes if
+  /// this handle is closed first.
   public CompletableFuture<ClientException> lost() {
     return lost.copy();
   }
 
-  /// How many times the server has renewed the lease for this object.
+  /// The number of successful renewals through this handle.
   public long renewals() {
     return renewals.get();
   }
 
-  /// How long the lease certainly lives on if it is not renewed again. 0 or less once it may have
-  /// ended.
+  /// The guaranteed remaining lifetime of the lease without further renewals. Zero or negative once
+  /// it might have expired.
   public Duration remaining() {
     return Duration.ofNanos(deadlineNanos - System.nanoTime());
   }
 
-  /// Stops renewing the lease, so that it expires. Does not revoke it.
+  /// Stops renewing the lease and lets it expire. Does not revoke it.
   @Override
   public void close() {
     lease.inTurn(this::end);
   }
 
-  /// The id of the lease.
+  /// The lease ID.
   public long id() {
     return id;
   }
 
-  /// Sends a request for renewal. Called when a stream was opened and when the next request is due.
+  /// Sends a keep-alive request. Called when a stream opens and whenever a renewal is due.
   void ask(long nowNanos) {
     if (lease.send(id)) {
       awaiting = true;
@@ -126,7 +126,7 @@ public final class KeepAlive implements AutoCloseable {
   private void wake() {
     long nowNanos = System.nanoTime();
     if (nowNanos - deadlineNanos >= 0) {
-      lose(Status.DEADLINE_EXCEEDED.withDescription("no answer within the lease's TTL"));
+      lose(Status.DEADLINE_EXCEEDED.withDescription("no keep-alive response within the lease TTL"));
     } else if (awaiting) {
       lease.abandonStream();
     } else {

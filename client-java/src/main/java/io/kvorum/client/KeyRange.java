@@ -2,9 +2,8 @@ package io.kvorum.client;
 
 import com.google.protobuf.ByteString;
 
-/// The keys that a request is about, in the form of the etcd API. An empty `end` means the single
-/// key `key`; an `end` of one zero byte means every key from `key` on; any other `end` means the
-/// keys in `[key, end)`.
+/// A key or range of keys, encoded as in the etcd API. An empty `end` selects the single key `key`;
+/// a single zero byte selects all keys from `key` onward; any other `end` selects `[key, end)`.
 public record KeyRange(ByteString key, ByteString end) {
   private static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
 
@@ -16,7 +15,7 @@ public record KeyRange(ByteString key, ByteString end) {
     return key(ByteString.copyFromUtf8(key));
   }
 
-  /// Every key that begins with `prefix`. An empty prefix means every key.
+  /// All keys that start with `prefix`. An empty prefix matches all keys.
   public static KeyRange prefix(ByteString prefix) {
     return prefix.isEmpty() ? from(ZERO) : new KeyRange(prefix, afterPrefix(prefix));
   }
@@ -25,12 +24,12 @@ public record KeyRange(ByteString key, ByteString end) {
     return prefix(ByteString.copyFromUtf8(prefix));
   }
 
-  /// Every key that is equal to `first` or greater.
+  /// All keys greater than or equal to `first`.
   public static KeyRange from(ByteString first) {
     return new KeyRange(first, ZERO);
   }
 
-  /// Every key in `[first, end)`.
+  /// All keys in `[first, end)`.
   public static KeyRange between(ByteString first, ByteString end) {
     return new KeyRange(first, end);
   }
@@ -39,8 +38,8 @@ public record KeyRange(ByteString key, ByteString end) {
     return from(ZERO);
   }
 
-  /// The smallest key above all keys that begin with `prefix`. To get it, the last byte below 0xFF
-  /// is increased by one, and the bytes after it are removed.
+  /// Returns the smallest key greater than all keys that start with `prefix`, by incrementing the
+  /// last byte below 0xFF and dropping the rest.
   private static ByteString afterPrefix(ByteString prefix) {
     int last = prefix.size() - 1;
     while (last >= 0 && prefix.byteAt(last) == (byte) 0xFF) {

@@ -9,8 +9,7 @@ import io.kvorum.proto.etcd.RangeResponse;
 import io.kvorum.proto.etcd.TxnResponse;
 import java.util.concurrent.CompletableFuture;
 
-/// Reads and writes keys. Futures fail with a [ClientException]. Cancelling a future cancels its
-/// call.
+/// Reads and writes keys. Futures fail with [ClientException]. Canceling a future cancels the call.
 public final class Kv {
   private final Calls calls;
 
@@ -32,8 +31,8 @@ public final class Kv {
         : calls.read(KVGrpc.getRangeMethod(), get.request());
   }
 
-  /// Like [#get(Get)], for large answers: the server reads and sends them in pieces, so it needs
-  /// little memory. Makes a single attempt.
+  /// Like [#get(Get)], but the server streams the result in chunks, which keeps its memory use low
+  /// for large ranges. Not retried.
   public CompletableFuture<RangeResponse> getInPieces(Get get) {
     return calls
         .readAll(KVGrpc.getRangeStreamMethod(), get.request())
@@ -65,12 +64,12 @@ public final class Kv {
         : calls.writeThenRead(KVGrpc.getTxnMethod(), txn.request());
   }
 
-  /// Discards the history before `revision`.
+  /// Compacts the history before `revision`.
   public CompletableFuture<CompactionResponse> compact(long revision) {
     return compact(CompactionRequest.newBuilder().setRevision(revision).build());
   }
 
-  /// Like [#compact(long)], but completes only when the asked member has deleted that history.
+  /// Like [#compact(long)], but completes only after the member has physically deleted the history.
   public CompletableFuture<CompactionResponse> compactPhysically(long revision) {
     return compact(CompactionRequest.newBuilder().setRevision(revision).setPhysical(true).build());
   }

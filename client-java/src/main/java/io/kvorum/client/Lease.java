@@ -21,14 +21,14 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
-/// Grants, renews and revokes leases. All leases that are kept alive share one stream.
+/// Grants, renews and revokes leases. All keep-alives share one stream.
 public final class Lease {
   private final Calls calls;
   private final Resources resources;
   private final SynchronizationContext turns;
   private final ResumingStream<LeaseKeepAliveRequest, LeaseKeepAliveResponse> stream;
 
-  /// The active keep-alives by lease id. Owned by `turns`.
+  /// Active keep-alives by lease ID. Confined to `turns`.
   private final Map<Long, KeepAlive> kept = new LinkedHashMap<>();
 
   Lease(Calls calls, Resources resources, SynchronizationContext turns) {
@@ -40,14 +40,14 @@ public final class Lease {
             resources, LeaseGrpc.getLeaseKeepAliveMethod(), new Responses(), turns);
   }
 
-  /// Grants a lease. Its TTL is rounded up to whole seconds. The answer has the id and the TTL
-  /// granted.
+  /// Grants a lease, rounding the TTL up to whole seconds. The response contains the ID and the
+  /// granted TTL.
   public CompletableFuture<LeaseGrantResponse> grant(Duration ttl) {
     return grant(0, ttl);
   }
 
-  /// Like [#grant(Duration)], with an id that the caller chooses. Fails if there is a lease with
-  /// this id already. 0 lets the server choose.
+  /// Like [#grant(Duration)], with a caller-chosen ID, or 0 to let the server choose. Fails if the
+  /// ID is already in use.
   public CompletableFuture<LeaseGrantResponse> grant(long id, Duration ttl) {
     long seconds = ttl.plusNanos(999_999_999).toSeconds();
     return calls.write(
@@ -55,18 +55,18 @@ public final class Lease {
         LeaseGrantRequest.newBuilder().setID(id).setTTL(seconds).build());
   }
 
-  /// Revokes a lease, which deletes the keys attached to it.
+  /// Revokes a lease and deletes its attached keys.
   public CompletableFuture<LeaseRevokeResponse> revoke(long id) {
     return calls.write(
         LeaseGrpc.getLeaseRevokeMethod(), LeaseRevokeRequest.newBuilder().setID(id).build());
   }
 
-  /// Asks how many seconds a lease has left. The answer is -1 if there is no such lease.
+  /// Returns the remaining TTL of a lease in seconds, or -1 if the lease does not exist.
   public CompletableFuture<LeaseTimeToLiveResponse> timeToLive(long id) {
     return timeToLive(LeaseTimeToLiveRequest.newBuilder().setID(id).build());
   }
 
-  /// Like [#timeToLive(long)], but the answer lists the attached keys, too.
+  /// Like [#timeToLive(long)], but also lists the attached keys.
   public CompletableFuture<LeaseTimeToLiveResponse> timeToLiveWithKeys(long id) {
     return timeToLive(LeaseTimeToLiveRequest.newBuilder().setID(id).setKeys(true).build());
   }
@@ -79,23 +79,24 @@ public final class Lease {
     return calls.read(LeaseGrpc.getLeaseLeasesMethod(), LeaseLeasesRequest.getDefaultInstance());
   }
 
-  /// Renews a lease once. The answer has its new TTL, or 0 if there is no such lease. Use
-  /// [#keepAlive] to renew it again and again.
+  /// Renews a lease once. The response contains the new TTL, or 0 if the lease does not exist. Use
+  /// [#keepAlive] for continuous renewal.
   public CompletableFuture<LeaseKeepAliveResponse> renew(long id) {
     return calls.read(
         LeaseGrpc.getLeaseKeepAliveMethod(), LeaseKeepAliveRequest.newBuilder().setID(id).build());
   }
 
-  /// Keeps a lease alive until the returned handle is closed. If the lease is already being kept
-  /// alive, the new handle takes the place of the old one, which is closed.
+  /// Keeps a lease alive until the returned handle is closed. Any existing handle for the same
+  /// lease is closed and replaced.
   ///
-  /// @param ttl the TTL granted; the lease counts as lost if no answer comes for that long
+  /// @param ttl the granted TTL; the lease is considered lost if no response arrives within it
   public KeepAlive keepAlive(long id, Duration ttl) {
     return keepAlive(id, ttl, System.nanoTime());
   }
 
-  /// Grants a lease and keeps it alive until the returned handle is closed. The TTL counts from
-  /// now, not from the answer, so the client never relies on the lease for too long.
+  /// Grants a lease and keeps it alive until the returned handle is closed. The TTL is measured
+  /// from the request rather than the response, so the client never overestimates the lease's
+  /// lifetime.
   public CompletableFuture<KeepAlive> grantAndKeepAlive(Duration ttl) {
     long sentNanos = System.nanoTime();
     return grant(ttl)
@@ -134,7 +135,7 @@ public final class Lease {
     turns.execute(task);
   }
 
-  /// Runs a task that may call code of the application.
+  /// Runs a task that might call application code.
   void tell(Runnable task) {
     resources.executor().execute(task);
   }
@@ -143,7 +144,7 @@ public final class Lease {
     return turns.schedule(task, delayNanos, TimeUnit.NANOSECONDS, resources.scheduler());
   }
 
-  /// Sends a request for renewal, if a stream is open. Returns whether one is.
+  /// Sends a keep-alive request if the stream is open, and returns whether it is.
   boolean send(long id) {
     stream.send(LeaseKeepAliveRequest.newBuilder().setID(id).build());
     return stream.isOpen();

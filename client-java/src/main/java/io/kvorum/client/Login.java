@@ -20,32 +20,32 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// Tells the servers which user makes the calls: with a token that the application has given, or by
-/// logging in with a name and a password. All calls share one [Session], until the servers no
-/// longer accept its token. Safe for any thread.
+/// Supplies the auth token for calls, either one provided by the application or one obtained with a
+/// user name and password. All calls share one [Session] until the servers reject its token.
+/// Thread-safe.
 final class Login {
   private static final Metadata.Key<String> TOKEN =
       Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);
 
-  /// The time limit for a login. It is shorter than that of most calls, so that these can log in at
-  /// another endpoint if this one does not answer.
+  /// Timeout for the Authenticate RPC. Shorter than most call timeouts, so that a call can still
+  /// fail over if this endpoint is unresponsive.
   private static final long LIMIT_SECONDS = 4;
 
   private final Identity identity;
   private final Supplier<Channel> endpoint;
   private final AtomicReference<Session> session = new AtomicReference<>(new Session());
 
-  /// How the servers recognise the user.
+  /// The user's credentials.
   interface Identity {
-    /// A token that is valid for a time that the client does not know.
+    /// A token whose expiry is unknown to the client.
     record Token(String text) implements Identity {
       @Override
       public String toString() {
-        return "a token"; // which nobody may read in a log
+        return "a token"; // keeps the token out of logs
       }
     }
 
-    /// A name and a password, for which there is always another token.
+    /// A user name and password, which can be exchanged for a new token at any time.
     record Password(AuthenticateRequest request) implements Identity {
       @Override
       public String toString() {
@@ -54,20 +54,20 @@ final class Login {
     }
   }
 
-  /// @param endpoint returns the endpoint in use
+  /// @param endpoint supplies the current endpoint
   Login(Identity identity, Supplier<Channel> endpoint) {
     this.identity = identity;
     this.endpoint = endpoint;
   }
 
-  /// What a new call needs to be made for this user.
+  /// Returns the credentials to attach to a new call.
   CallCredentials credentials() {
     return session.get();
   }
 
-  /// The servers no longer accept these credentials. The next call logs in again.
+  /// Invalidates credentials that a server rejected, so that the next call re-authenticates.
   ///
-  /// @return whether it can
+  /// @return whether re-authentication is possible
   boolean ended(@Nullable CallCredentials used) {
     if (used instanceof Session old) {
       session.compareAndSet(old, new Session());
@@ -75,7 +75,7 @@ final class Login {
     return identity instanceof Identity.Password;
   }
 
-  /// One login, which the first call that needs it begins. The others wait for its token.
+  /// Fetches a token on first use. Concurrent calls wait for the same token.
   private final class Session extends CallCredentials
       implements StreamObserver<AuthenticateResponse> {
     private final AtomicBoolean hasBegun = new AtomicBoolean();
@@ -103,7 +103,7 @@ final class Login {
       } else if (identity instanceof Identity.Password password) {
         CallOptions options =
             CallOptions.DEFAULT.withDeadlineAfter(LIMIT_SECONDS, TimeUnit.SECONDS);
-        // Does not end together with the call that happened to be the first.
+        // Detach from the triggering call, so that its cancellation does not propagate.
         Context.ROOT.run(
             () ->
                 ClientCalls.asyncUnaryCall(

@@ -21,8 +21,8 @@ import io.kvorum.proto.etcd.StatusResponse;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
-/// Requests for operators. All of them except those about alarms concern the member that answers.
-/// To choose the member, use a client that has only its endpoint.
+/// Maintenance operations. Except for alarms, they apply to the member that serves the request. To
+/// target a specific member, use a client with only that endpoint.
 public final class Maintenance {
   private final Calls calls;
 
@@ -34,54 +34,54 @@ public final class Maintenance {
     return calls.readLocally(MaintenanceGrpc.getStatusMethod(), StatusRequest.getDefaultInstance());
   }
 
-  /// The hash of the keys that the member holds at `revision`. 0 means its newest revision.
+  /// Returns the hash of the member's keys at `revision`, or at its current revision if 0.
   public CompletableFuture<HashKVResponse> hashKv(long revision) {
     return calls.readLocally(
         MaintenanceGrpc.getHashKVMethod(),
         HashKVRequest.newBuilder().setRevision(revision).build());
   }
 
-  /// Makes the member return unused disk space to the file system. It may answer slowly while it
-  /// does this.
+  /// Releases the member's unused disk space to the file system. The member can be slow to respond
+  /// in the meantime.
   public CompletableFuture<DefragmentResponse> defragment() {
     return calls.readLocally(
         MaintenanceGrpc.getDefragmentMethod(), DefragmentRequest.getDefaultInstance());
   }
 
-  /// Receives a backup of the member's whole store, as a file in the form of etcd. The time limit
-  /// of the client's calls applies to all of it.
+  /// Streams a backup of the member's entire store in etcd's file format. The call timeout applies
+  /// to the whole transfer.
   ///
-  /// @param receiver writes the `blob` of each message to the file, one after the other. The member
-  ///   waits while this blocks. If it throws, the call fails, with that as the cause
-  /// @return the last message, which contains the SHA-256 of all bytes before it
+  /// @param receiver appends the `blob` of each message to the file. Blocking applies backpressure
+  ///   to the member. If it throws, the call fails with that exception as the cause
+  /// @return the last message, which contains the SHA-256 of all preceding bytes
   public CompletableFuture<SnapshotResponse> snapshot(Consumer<SnapshotResponse> receiver) {
     return calls.readEachLocally(
         MaintenanceGrpc.getSnapshotMethod(), SnapshotRequest.getDefaultInstance(), receiver);
   }
 
-  /// Asks the member, which must be the leader, to hand the leadership over to the member `id`.
+  /// Transfers leadership to member `id`. Must be sent to the leader.
   public CompletableFuture<MoveLeaderResponse> moveLeader(long id) {
     return calls.write(
         MaintenanceGrpc.getMoveLeaderMethod(),
         MoveLeaderRequest.newBuilder().setTargetID(id).build());
   }
 
-  /// Asks whether the cluster can be downgraded to a version such as `3.6`, starts that, or cancels
-  /// it. Kvorum never downgrades a cluster, and answers with another way to the older version.
+  /// Validates, enables or cancels a downgrade to a version such as `3.6`. Kvorum never downgrades
+  /// a cluster; it responds with an alternative procedure.
   public CompletableFuture<DowngradeResponse> downgrade(DowngradeAction action, String version) {
     return calls.write(
         MaintenanceGrpc.getDowngradeMethod(),
         DowngradeRequest.newBuilder().setAction(action).setVersion(version).build());
   }
 
-  /// Lists the alarms that are raised in the cluster.
+  /// Lists the cluster's active alarms.
   public CompletableFuture<AlarmResponse> alarms() {
     return calls.read(
         MaintenanceGrpc.getAlarmMethod(),
         AlarmRequest.newBuilder().setAction(AlarmAction.GET).build());
   }
 
-  /// Clears an alarm. The answer contains the alarm if it was raised.
+  /// Disarms an alarm. The response contains the alarm if it was active.
   public CompletableFuture<AlarmResponse> disarm(AlarmMember alarm) {
     return calls.write(
         MaintenanceGrpc.getAlarmMethod(),

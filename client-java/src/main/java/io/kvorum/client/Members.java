@@ -14,7 +14,7 @@ import io.kvorum.proto.etcd.MemberUpdateResponse;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/// Lists and changes the members of the cluster. The answer to a change lists the members after it.
+/// Lists and changes cluster membership. The response to a change contains the updated member list.
 public final class Members {
   private final Calls calls;
 
@@ -28,19 +28,19 @@ public final class Members {
         MemberListRequest.newBuilder().setLinearizable(true).build());
   }
 
-  /// The members that the asked member knows of. This may be out of date, but works without a
-  /// leader.
+  /// Lists the members from the serving member's local state, which can be stale but is available
+  /// without a leader.
   public CompletableFuture<MemberListResponse> listLocally() {
     return calls.readLocally(
         ClusterGrpc.getMemberListMethod(), MemberListRequest.getDefaultInstance());
   }
 
-  /// Adds a voting member. It counts towards the quorum at once, even before it has been started.
+  /// Adds a voting member. It counts toward the quorum immediately, even before it is started.
   public CompletableFuture<MemberAddResponse> add(List<String> peerUrls) {
     return add(MemberAddRequest.newBuilder().addAllPeerURLs(peerUrls).build());
   }
 
-  /// Adds a learner: a member that receives the log, but does not vote until it is promoted.
+  /// Adds a learner, which replicates the log but does not vote until promoted.
   public CompletableFuture<MemberAddResponse> addLearner(List<String> peerUrls) {
     return add(MemberAddRequest.newBuilder().addAllPeerURLs(peerUrls).setIsLearner(true).build());
   }
@@ -54,14 +54,15 @@ public final class Members {
         ClusterGrpc.getMemberRemoveMethod(), MemberRemoveRequest.newBuilder().setID(id).build());
   }
 
-  /// Changes the URLs at which the other members reach a member.
+  /// Updates a member's peer URLs.
   public CompletableFuture<MemberUpdateResponse> update(long id, List<String> peerUrls) {
     return calls.write(
         ClusterGrpc.getMemberUpdateMethod(),
         MemberUpdateRequest.newBuilder().setID(id).addAllPeerURLs(peerUrls).build());
   }
 
-  /// Makes a learner a voting member. Refused if it has not nearly caught up with the leader.
+  /// Promotes a learner to a voting member. Fails unless the learner has nearly caught up with the
+  /// leader.
   public CompletableFuture<MemberPromoteResponse> promote(long id) {
     return calls.write(
         ClusterGrpc.getMemberPromoteMethod(), MemberPromoteRequest.newBuilder().setID(id).build());

@@ -14,23 +14,23 @@ public record Put(PutRequest request) implements Op {
     return of(ByteString.copyFromUtf8(key), ByteString.copyFromUtf8(value));
   }
 
-  /// Attaches the key to another lease and keeps its value. The key must exist.
+  /// Changes the key's lease without changing its value. The key must exist.
   public static Put leaseOnly(ByteString key, long lease) {
     return new Put(
         PutRequest.newBuilder().setKey(key).setIgnoreValue(true).setLease(lease).build());
   }
 
-  /// Attaches the key to a lease. Without this, the key has none afterwards.
+  /// Attaches the key to a lease. By default, a put detaches the key from its lease.
   public Put lease(long id) {
     return new Put(request.toBuilder().setLease(id).build());
   }
 
-  /// Keeps the lease that the key is attached to. The key must exist.
+  /// Keeps the key's current lease. The key must exist.
   public Put keepLease() {
     return new Put(request.toBuilder().setIgnoreLease(true).build());
   }
 
-  /// Asks for the previous pair in the answer.
+  /// Includes the previous key-value in the response.
   public Put withPrevious() {
     return new Put(request.toBuilder().setPrevKv(true).build());
   }

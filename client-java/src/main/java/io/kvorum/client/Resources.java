@@ -11,11 +11,11 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ThreadLocalRandom;
 
-/// What the parts of a client share.
+/// State shared by the components of a client.
 ///
-/// @param login empty if the client has no name and password
-/// @param scheduler runs timers, and never code of the application
-/// @param executor runs completions and listeners
+/// @param login empty if the client has no credentials
+/// @param scheduler runs timers, never application code
+/// @param executor runs future callbacks and listeners
 record Resources(
     Endpoints endpoints,
     Optional<Login> login,
@@ -28,28 +28,28 @@ record Resources(
     HAS_LEADER.put(Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER), "true");
   }
 
-  /// Returns the channel for calls that a member must refuse at once if it has no leader.
+  /// Wraps a channel so that calls fail fast if the member has no leader.
   static Channel requiringLeader(Channel channel) {
     return ClientInterceptors.intercept(
         channel, MetadataUtils.newAttachHeadersInterceptor(HAS_LEADER));
   }
 
-  /// The options of a new call.
+  /// Returns the options for a new call.
   CallOptions options() {
     return login
         .map(user -> CallOptions.DEFAULT.withCallCredentials(user.credentials()))
         .orElse(CallOptions.DEFAULT);
   }
 
-  /// Whether a call with these options has failed only because its login was outdated. Later calls
-  /// log in again.
+  /// If a call with these options failed only because its token was stale, invalidates the token so
+  /// that later calls re-authenticate, and returns true.
   boolean wasLoggedOut(CallOptions options, Status status) {
     return login.isPresent()
         && Failures.needsNewLogin(status)
         && login.get().ended(options.getCredentials());
   }
 
-  /// The pause after this many failures in a row.
+  /// Returns the backoff after this many consecutive failures.
   long delayNanos(int failures) {
     return retryPolicy.delayNanos(failures, endpoints.count(), ThreadLocalRandom.current());
   }

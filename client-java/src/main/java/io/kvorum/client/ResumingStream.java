@@ -12,26 +12,26 @@ import io.kvorum.client.ClientException.Outcome;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/// A stream that is opened again at the next endpoint whenever it breaks, as long as its owner
-/// needs it.
+/// A bidirectional stream that reconnects to the next endpoint after a failure, for as long as its
+/// listener needs it.
 ///
-/// All methods of this class and of its owner run in `turns`, one at a time. The next response is
-/// requested only when the last one has been handled, so responses wait at the server if the owner
-/// is slow.
+/// All methods of this class and its listener run serially in `turns`. The next response is
+/// requested only after the previous one is handled, so a slow listener applies backpressure to the
+/// server.
 final class ResumingStream<Q, R> {
-  /// The part of the client that uses the stream.
+  /// Receives the stream's events.
   interface Owner<R> {
     boolean needsStream();
 
-    /// A stream was opened. Requests that were sent on the previous one must be sent again.
+    /// Called when a stream opens. Requests sent on the previous stream must be resent.
     void opened();
 
     void received(R response);
 
-    /// The stream broke. Another one is opened after a pause.
+    /// Called when the stream fails. It is reopened after a backoff.
     void broken();
 
-    /// The server refused the stream for a reason that another attempt would not change.
+    /// Called when the server rejects the stream with a non-retryable error.
     void refused(ClientException reason);
   }
 
@@ -44,7 +44,7 @@ final class ResumingStream<Q, R> {
   private boolean reopening;
   private boolean closed;
   private int failures;
-  private int tlsMistakes; // in a row
+  private int tlsMistakes; // consecutive
 
   ResumingStream(
       Resources resources,
@@ -72,7 +72,7 @@ final class ResumingStream<Q, R> {
     owner.opened();
   }
 
-  /// Sends a request if a stream is open, and drops it otherwise.
+  /// Sends a request, or drops it if no stream is open.
   void send(Q request) {
     Session current = session;
     if (current != null) {
@@ -80,15 +80,15 @@ final class ResumingStream<Q, R> {
     }
   }
 
-  /// Gives up a stream whose member does not answer, as if it had broken.
+  /// Cancels the stream to an unresponsive member and handles it as a failure.
   void abandon() {
-    abandon(Status.UNAVAILABLE.withDescription("no answer in time"));
+    abandon(Status.UNAVAILABLE.withDescription("timed out waiting for a response"));
   }
 
-  /// Gives up the stream if the refusal of a request only means that the client has to log in
-  /// again. The next stream does that.
+  /// Cancels the stream if a request was rejected only because the token is stale. The next stream
+  /// re-authenticates.
   ///
-  /// @return whether it was given up
+  /// @return whether the stream was canceled
   boolean abandonIfLoggedOut(Status refusal) {
     Session current = session;
     if (current == null || !resources.wasLoggedOut(current.options, refusal)) {
@@ -101,7 +101,7 @@ final class ResumingStream<Q, R> {
   private void abandon(Status why) {
     Session current = session;
     if (current != null) {
-      current.requests().cancel("given up", null);
+      current.requests().cancel("stream abandoned", null);
       ended(current, why);
     }
   }

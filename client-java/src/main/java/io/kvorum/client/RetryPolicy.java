@@ -3,23 +3,24 @@ package io.kvorum.client;
 import java.time.Duration;
 import java.util.random.RandomGenerator;
 
-/// How long to wait before the endpoints are tried once more. The delay begins with `firstDelay`
-/// and doubles with each round up to `maxDelay`. A random part of up to one half is left out, so
-/// that clients do not all return at the same moment.
+/// Exponential backoff between passes over the endpoints. The delay starts at `firstDelay` and
+/// doubles after each pass, up to `maxDelay`. Random jitter shortens it by up to half, so that
+/// clients do not retry in lockstep.
 ///
-/// The number of rounds has no limit: a call ends at its deadline, and a watch when it is closed.
+/// The number of retries is unbounded: a call retries until its deadline, and a watch until it is
+/// closed.
 public record RetryPolicy(Duration firstDelay, Duration maxDelay) {
   public static final RetryPolicy STANDARD =
       new RetryPolicy(Duration.ofMillis(50), Duration.ofSeconds(2));
 
   public RetryPolicy {
     if (firstDelay.isNegative() || firstDelay.isZero() || maxDelay.compareTo(firstDelay) < 0) {
-      throw new IllegalArgumentException("delays of " + firstDelay + " to " + maxDelay);
+      throw new IllegalArgumentException("invalid delay range: " + firstDelay + " to " + maxDelay);
     }
   }
 
-  /// The delay after `failures` failures in a row over `endpoints` endpoints. It is zero as long as
-  /// some endpoint has not been tried yet.
+  /// Returns the delay after `failures` consecutive failures across `endpoints` endpoints. It is
+  /// zero until every endpoint has been tried.
   long delayNanos(int failures, int endpoints, RandomGenerator random) {
     int round = failures / endpoints - 1;
     if (round < 0) {

@@ -11,25 +11,25 @@ import javax.naming.directory.Attribute;
 import javax.naming.directory.DirContext;
 import javax.naming.directory.InitialDirContext;
 
-/// The host and port of a service, from a DNS SRV record (RFC 2782). Priority and weight are
-/// ignored: they help to choose one server of several, but here all of them are used.
+/// The host and port from a DNS SRV record (RFC 2782). Priority and weight are ignored, because all
+/// servers are used.
 public record SrvRecord(String host, int port) implements Comparable<SrvRecord> {
   private static final String TYPE = "SRV";
   private static final int FIELDS = 4;
   private static final int MAX_PORT = 65_535;
 
-  /// The time limit of the first attempt. It doubles with each attempt, so a name server that does
-  /// not answer takes 7 s in all.
+  /// Timeout of the first attempt. It doubles on each retry, so an unresponsive name server takes 7
+  /// s in total.
   private static final String FIRST_TIMEOUT_MILLIS = "1000";
 
   private static final String ATTEMPTS = "3";
 
-  /// Looks up the records of a name such as `_etcd-client._tcp.example.com`. The set is sorted, and
-  /// empty if the name exists but has no SRV records. The JDK asks the name servers of the system,
-  /// or those that the system property `java.naming.provider.url` names (`dns://host:port`).
+  /// Looks up the SRV records for a name such as `_etcd-client._tcp.example.com`. Returns a sorted
+  /// set, which is empty if the name exists but has no SRV records. Queries the system's name
+  /// servers, or those in the system property `java.naming.provider.url` (`dns://host:port`).
   ///
-  /// @throws NamingException if the name does not exist, or no name server answers
-  @SuppressWarnings("BanJNDI") // this factory reads DNS only, which cannot return objects
+  /// @throws NamingException if the name does not exist or no name server responds
+  @SuppressWarnings("BanJNDI") // this factory only queries DNS, which cannot return objects
   public static NavigableSet<SrvRecord> lookUp(String name) throws NamingException {
     Properties settings = new Properties();
     settings.setProperty(Context.INITIAL_CONTEXT_FACTORY, "com.sun.jndi.dns.DnsContextFactory");
@@ -51,8 +51,8 @@ public record SrvRecord(String host, int port) implements Comparable<SrvRecord> 
     }
   }
 
-  /// Parses `priority weight port target.`. Returns nothing if the text is not such a record, or if
-  /// its target is `.`, which says that the service does not exist.
+  /// Parses `priority weight port target.`. Returns empty if the record is malformed or its target
+  /// is `.`, which means that the service is unavailable.
   public static Optional<SrvRecord> parse(String text) {
     String[] fields = text.strip().split("\\s+", -1);
     if (fields.length != FIELDS || !fields[2].matches("[0-9]{1,5}")) {

@@ -3,13 +3,13 @@ package io.kvorum.client;
 import io.kvorum.proto.etcd.RequestOp;
 import io.kvorum.proto.etcd.TxnRequest;
 
-/// A request that runs one of two lists of operations as one change:
+/// A transaction that atomically executes one of two branches:
 /// `when(...).then(...).otherwise(...)`.
 ///
-/// The guards of nested transactions are evaluated together with the outer ones, before anything is
-/// written.
+/// The guards of nested transactions are evaluated together with the outer guards, before any
+/// write.
 public record Txn(TxnRequest request) implements Op {
-  /// Begins a transaction. It runs the branch `then` if all guards hold, or if there are none.
+  /// Starts a transaction. The `then` branch runs if all guards hold or there are none.
   public static Txn when(Guard... guards) {
     TxnRequest.Builder txn = TxnRequest.newBuilder();
     for (Guard guard : guards) {
@@ -18,7 +18,7 @@ public record Txn(TxnRequest request) implements Op {
     return new Txn(txn.build());
   }
 
-  /// Adds operations to the branch that runs if the guards hold.
+  /// Adds operations to the success branch.
   public Txn then(Op... operations) {
     TxnRequest.Builder txn = request.toBuilder();
     for (Op operation : operations) {
@@ -27,7 +27,7 @@ public record Txn(TxnRequest request) implements Op {
     return new Txn(txn.build());
   }
 
-  /// Adds operations to the branch that runs if a guard does not hold.
+  /// Adds operations to the failure branch.
   public Txn otherwise(Op... operations) {
     TxnRequest.Builder txn = request.toBuilder();
     for (Op operation : operations) {
@@ -36,7 +36,7 @@ public record Txn(TxnRequest request) implements Op {
     return new Txn(txn.build());
   }
 
-  /// Whether both branches only read keys, so that the transaction can safely be repeated.
+  /// Whether both branches are read-only, which makes the transaction safe to retry.
   boolean isRead() {
     return request.getSuccessList().stream().allMatch(RequestOp::hasRequestRange)
         && request.getFailureList().stream().allMatch(RequestOp::hasRequestRange);

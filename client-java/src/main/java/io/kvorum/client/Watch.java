@@ -17,17 +17,17 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/// Watches keys. All watches share one stream. When it breaks, each watch is created again at the
-/// revision after the last one it has seen, so its listener misses no event and sees none twice.
+/// Watches keys. All watches share one stream. If the stream fails, each watch resumes after the
+/// last revision it received, so listeners see no gaps or duplicates.
 public final class Watch {
   private final Resources resources;
   private final SynchronizationContext turns;
   private final ResumingStream<WatchRequest, WatchResponse> stream;
 
-  // Owned by `turns`.
+  // Confined to `turns`.
   private final Set<Watcher> watchers = new LinkedHashSet<>();
 
-  /// The watchers whose creation has been requested on this stream. The server answers in this
+  /// Watchers with a pending create request on the current stream. The server responds in this
   /// order.
   private final Deque<Watcher> creating = new ArrayDeque<>();
 
@@ -40,8 +40,8 @@ public final class Watch {
         new ResumingStream<>(resources, WatchGrpc.getWatchMethod(), new Responses(), turns);
   }
 
-  /// Begins to watch. A watch without a start revision begins after the revision with which
-  /// [Watcher#created] completes.
+  /// Starts a watch. Without a start revision, it starts after the revision returned by
+  /// [Watcher#created].
   public Watcher watch(WatchSpec spec, WatchListener listener) {
     Watcher watcher = new Watcher(this, resources.executor(), spec, listener);
     turns.execute(
@@ -56,8 +56,8 @@ public final class Watch {
     return watcher;
   }
 
-  /// Asks the server to report progress to every watch. The server does so only if all watches have
-  /// caught up; otherwise, ask again later.
+  /// Requests a progress notification for every watch. The server sends one only if all watches are
+  /// synced; otherwise, try again later.
   public void requestProgress() {
     WatchRequest request =
         WatchRequest.newBuilder()
@@ -74,12 +74,12 @@ public final class Watch {
         });
   }
 
-  /// Runs a task that uses the state of a watcher.
+  /// Runs a task that accesses watcher state.
   void inTurn(Runnable task) {
     turns.execute(task);
   }
 
-  /// Asks the server to create the watcher, beginning with the revision that it needs next.
+  /// Sends a create request for the watcher, starting at its next revision.
   void create(Watcher watcher) {
     if (stream.isOpen()) {
       creating.add(watcher);
@@ -87,7 +87,7 @@ public final class Watch {
     }
   }
 
-  /// Cancels the watcher at the server. Responses for it that still arrive are ignored.
+  /// Cancels the watcher on the server. Responses still in flight are ignored.
   void pause(Watcher watcher) {
     if (byId.values().remove(watcher)) {
       cancel(watcher.id());
@@ -139,7 +139,7 @@ public final class Watch {
       } else {
         Watcher watcher = byId.get(response.getWatchId());
         if (watcher == null) {
-          return; // it was paused or closed while this response was on its way
+          return; // paused or closed while this response was in flight
         }
         if (response.getCanceled()) {
           canceled(watcher, response);
@@ -166,8 +166,8 @@ public final class Watch {
       }
     }
 
-    /// After a compaction, the server keeps the id of the watcher until the client cancels it,
-    /// which `fail` does.
+    /// After a compaction, the server retains the watch ID until the client cancels it, which
+    /// `fail` does.
     private void canceled(Watcher watcher, WatchResponse response) {
       if (response.getCompactRevision() == 0) {
         refused(watcher, response);

@@ -3,7 +3,8 @@ package io.kvorum.client;
 import io.kvorum.proto.etcd.WatchCreateRequest;
 import io.kvorum.proto.etcd.WatchCreateRequest.FilterType;
 
-/// Says what to watch. Unless changed, a watch sees the changes that are made after its creation.
+/// The key range and options of a watch. By default, a watch receives the changes made after its
+/// creation.
 public record WatchSpec(WatchCreateRequest request) {
   public static WatchSpec of(KeyRange keys) {
     return new WatchSpec(
@@ -22,8 +23,8 @@ public record WatchSpec(WatchCreateRequest request) {
     return of(KeyRange.prefix(prefix));
   }
 
-  /// Begins with the changes of `revision`, which is at least 1 and may be in the past or the
-  /// future.
+  /// Starts the watch at `revision`, inclusive. It must be at least 1 and can be a past or future
+  /// revision.
   public WatchSpec from(long revision) {
     if (revision < 1) {
       throw new IllegalArgumentException("revision " + revision);
@@ -31,12 +32,12 @@ public record WatchSpec(WatchCreateRequest request) {
     return new WatchSpec(request.toBuilder().setStartRevision(revision).build());
   }
 
-  /// Asks for the previous pair with each event. It is missing where it has been compacted.
+  /// Includes the previous key-value in each event, unless it has been compacted.
   public WatchSpec withPrevious() {
     return new WatchSpec(request.toBuilder().setPrevKv(true).build());
   }
 
-  /// Asks the server to report progress from time to time while nothing changes.
+  /// Requests periodic progress notifications while the watch is idle.
   public WatchSpec withProgress() {
     return new WatchSpec(request.toBuilder().setProgressNotify(true).build());
   }

@@ -11,18 +11,17 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 
-/// One watch, which lasts until it is closed or fails. Its state is owned by the
-/// `SynchronizationContext` of [Watch]; the listener is called on the executor.
+/// A single watch, active until it is closed or fails. State is confined to the
+/// `SynchronizationContext` of [Watch]; the listener runs on the executor.
 ///
-/// The events that the listener has not yet taken are bounded by [#BUFFER_BYTES] plus one response.
-/// At the bound the watcher is paused: it is cancelled at the server, and created again when the
-/// buffer is empty, at the revision after the last one buffered. Other watches on the stream are
-/// not delayed.
+/// Undelivered events are limited to [#BUFFER_BYTES] plus one response. At the limit, the watcher
+/// is paused: it is canceled on the server, then recreated after the last buffered revision once
+/// the buffer drains. Other watches on the stream are unaffected.
 public final class Watcher implements AutoCloseable {
-  /// Room for two responses of the size at which servers split them.
+  /// Fits two responses of the size at which servers fragment them.
   static final int BUFFER_BYTES = 4 << 20;
 
-  /// The approximate memory of one call of the listener besides its events.
+  /// Approximate memory overhead of a queued callback, excluding its events.
   private static final int CALL_BYTES = 256;
 
   private final Watch watch;
@@ -31,13 +30,12 @@ public final class Watcher implements AutoCloseable {
   private final WatchListener listener;
   private final CompletableFuture<Long> created = new CompletableFuture<>();
 
-  /// The first revision not seen yet. 0 until the server has said at which revision the watch
-  /// begins.
+  /// The next revision to receive, or 0 until the server reports the start revision.
   private long nextRevision;
 
   private long id;
 
-  /// Events of a revision that the next fragment may continue.
+  /// Events of a revision that might continue in the next fragment.
   private final List<Event> unfinished = new ArrayList<>();
 
   private List<Delivery> waiting = new ArrayList<>();
@@ -58,14 +56,14 @@ public final class Watcher implements AutoCloseable {
 
   private record Delivery(Runnable call, long bytes) {}
 
-  /// Completes when the server first creates the watch, with the server's revision at that moment.
-  /// A watch without a start revision sees every later change. Fails with the same reason as
+  /// Completes with the server's current revision when the watch is first created. A watch without
+  /// a start revision receives every later change. Fails with the reason passed to
   /// [WatchListener#onError].
   public CompletableFuture<Long> created() {
     return created.copy();
   }
 
-  /// Ends the watch. A call of the listener that is running is finished; no other follows.
+  /// Closes the watch. A running callback completes, but no further callbacks are made.
   @Override
   public void close() {
     closed = true;
@@ -102,8 +100,8 @@ public final class Watcher implements AutoCloseable {
     }
   }
 
-  /// Takes the events of a response. If more fragments follow, the events of the last revision are
-  /// held back, because the next fragment may continue that revision.
+  /// Buffers the events of a response. If more fragments follow, holds back the events of the last
+  /// revision, which might be incomplete.
   void received(WatchResponse response) {
     List<Event> events = new ArrayList<>(unfinished);
     events.addAll(response.getEventsList());
@@ -118,7 +116,7 @@ public final class Watcher implements AutoCloseable {
     }
   }
 
-  /// The number of events that belong to revisions before the last one.
+  /// Returns the number of events that precede the last revision.
   private static int wholeRevisions(List<Event> events) {
     int whole = events.size();
     long last = revisionOf(events, whole - 1);
@@ -146,7 +144,7 @@ public final class Watcher implements AutoCloseable {
     unfinished.clear();
   }
 
-  /// Ends the watch. The listener gets the events that are still waiting, and then the reason.
+  /// Fails the watch. The listener receives the buffered events, then the error.
   void fail(ClientException reason) {
     if (closed) {
       return;

@@ -26,7 +26,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/// Which outcome a failed call reports, and when it is attempted again.
+/// Tests the outcome reported for a failed call and the conditions for a retry.
 class CallsIT {
   private static final Status NO_LEADER =
       Status.UNAVAILABLE.withDescription("etcdserver: no leader");
@@ -37,8 +37,7 @@ class CallsIT {
   private static final Txn READ_AND_WRITE =
       Txn.when(Guard.absent("k")).then(Put.of("k", "v")).otherwise(Get.of("k"));
 
-  /// A port below those that the system assigns to connections, so that it is still free after a
-  /// server on it has stopped.
+  /// A port below the ephemeral range, so that it stays free after its server stops.
   private static final int STABLE_PORT = 20_000 + ThreadLocalRandom.current().nextInt(10_000);
 
   private ScriptedServer first;
@@ -85,8 +84,8 @@ class CallsIT {
     assertThat(second.received).containsExactly(Put.of("k", "v").request());
   }
 
-  /// A write may be handed to a connection that is just being closed. If the answer is lost with
-  /// the connection, the client cannot know that the write was done, and must report `UNKNOWN`.
+  /// A write can be sent on a connection that is closing. If the response is lost with the
+  /// connection, the client cannot tell whether the write was applied and must report `UNKNOWN`.
   @Test
   void writes_serversThatLeaveOneAfterTheOther_arriveOnceAndAreUnknownOnlyIfTheyArrived()
       throws Exception {
@@ -126,7 +125,7 @@ class CallsIT {
     }
   }
 
-  /// Writes keys until the end of the test, and returns how many. No write may fail as `NOT_DONE`.
+  /// Writes keys until the test ends and returns the count. No write may fail with `NOT_DONE`.
   private static int putUntil(AtomicBoolean isOver, Client client, String prefix) throws Exception {
     int written = 0;
     while (!isOver.get()) {
@@ -328,7 +327,7 @@ class CallsIT {
             Outcome.DONE),
         Arguments.of(
             Status.UNAVAILABLE,
-            "kvorum: the request took effect, but has no answer: etcdserver: too many requests",
+            "kvorum: the request took effect, but its response failed: etcdserver: too many requests",
             Outcome.DONE),
         Arguments.of(Status.UNAVAILABLE, "etcdserver: leader changed", Outcome.UNKNOWN),
         Arguments.of(Status.UNAVAILABLE, "etcdserver: server stopped", Outcome.UNKNOWN),

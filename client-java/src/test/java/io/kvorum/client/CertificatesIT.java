@@ -27,7 +27,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// What becomes of new files, and what a client logs about them.
+/// Tests certificate reloading and the warnings it logs.
 class CertificatesIT {
   private static final Logger LOG = Logger.getLogger(Certificates.class.getName());
 
@@ -72,13 +72,13 @@ class CertificatesIT {
     LOG.setUseParentHandlers(true);
   }
 
-  /// Reads the files as often as it takes until new ones are in use.
+  /// Polls the files until the new ones take effect.
   private void renew() {
     certificates.renew();
     certificates.renew();
   }
 
-  /// Whether a new connection accepts a server of this authority.
+  /// Returns whether a new connection trusts a server certificate issued by this CA.
   private boolean accepts(TestAuthority authority) throws Exception {
     ServerSide side = ServerSide.of(authority.issue(), authority);
     try (ScriptedServer server =
@@ -122,7 +122,7 @@ class CertificatesIT {
 
     assertThat(warnings)
         .containsExactly(
-            "cannot use the new certificates, so the old ones stay in force: "
+            "failed to reload TLS certificates; keeping the previous ones: "
                 + file
                 + ": the file contains no certificate");
     assertThat(accepts(first)).isTrue();
@@ -140,7 +140,7 @@ class CertificatesIT {
     assertThat(warnings).hasSize(2).allMatch(line -> line.contains("cannot read " + file));
   }
 
-  /// Whoever replaces several files does so one after the other.
+  /// Several files cannot be replaced atomically, so a reload can see a partial update.
   @Test
   void fileThatIsJustBeingWritten_read_isNotJudgedYet() throws IOException {
     Files.writeString(file, "broken");

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/// Locks at a server whose answers get lost, or that does not answer.
+/// Tests locks against a server that drops responses or does not respond.
 class CoordinationIT {
   private static final String NAME = "n";
   private static final ByteString KEY = ByteString.copyFromUtf8("n/abc");
@@ -58,7 +58,7 @@ class CoordinationIT {
     return KeyValue.newBuilder().setKey(key).setCreateRevision(created).build();
   }
 
-  /// Lets the server answer that the key was created, and is behind these.
+  /// Scripts the server to respond that the key was created and is queued behind these keys.
   private void enterBehind(KeyValue... older) {
     RangeResponse own = queue(pair(KEY, CREATED));
     server.txnAnswer =
@@ -91,8 +91,8 @@ class CoordinationIT {
     return request;
   }
 
-  /// The first request for the lock is still on its way when the second one succeeds. It must not
-  /// create the key again after the lock was released.
+  /// The first lock request is still in flight when the retry succeeds. It must not recreate the
+  /// key after the lock is released.
   @Test
   void requestWithoutAnswer_thatArrivesLate_doesNotTakeTheLockAgain() throws Exception {
     Session session = result(Session.open(client, Duration.ofMinutes(10)));
@@ -107,7 +107,7 @@ class CoordinationIT {
         .containsOnly(server.received.get(1));
     assertThat(created(take(server.watches), 0).getStartRevision()).isEqualTo(CREATED + 1);
     hold.close();
-    var watches = take(server.watches); // begins when the key has been deleted
+    var watches = take(server.watches); // starts once the key has been deleted
     assertThat(created(watches, 0).getKey()).isEqualTo(KEY);
     watches
         .responses()
@@ -116,7 +116,7 @@ class CoordinationIT {
                 .addEvents(Event.newBuilder().setKv(pair(KEY, 8).toBuilder().setModRevision(8)))
                 .build());
 
-    awaitRequests(TxnRequest.class, 4); // two to enter, and two to leave
+    awaitRequests(TxnRequest.class, 4); // two to acquire, two to release
   }
 
   @Test

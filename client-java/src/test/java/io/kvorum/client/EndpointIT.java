@@ -8,7 +8,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// The endpoint syntax of etcd's client.
+/// Tests endpoint parsing, which follows the etcd client.
 class EndpointIT {
   @ParameterizedTest
   @ValueSource(

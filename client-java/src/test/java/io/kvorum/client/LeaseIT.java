@@ -13,7 +13,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/// Keeps leases alive at servers that stop, do not answer, or do not know the lease.
+/// Tests keep-alives against servers that stop, do not respond, or report an unknown lease.
 class LeaseIT {
   private static final Duration LONG = Duration.ofMinutes(10);
 
@@ -91,10 +91,10 @@ class LeaseIT {
     assertThat(keepAlive.lost()).isNotDone();
   }
 
-  /// The server may have granted the lease long before its answer arrives.
+  /// The server may have granted the lease long before its response arrives.
   @Test
   void grantedLease_countsFromItsRequest() throws Exception {
-    Duration pause = Duration.ofMillis(300); // of which up to a half is left out
+    Duration pause = Duration.ofMillis(300); // jitter removes up to half
     Client.Builder patient =
         Client.builder(first.endpoint()).retryPolicy(new RetryPolicy(pause, pause));
     first.failures.add(Status.UNAVAILABLE.withDescription("etcdserver: no leader"));

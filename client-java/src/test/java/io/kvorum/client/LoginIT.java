@@ -38,7 +38,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/// The client logs in by itself, and again when its token is no longer valid.
+/// The client authenticates automatically, and again when its token becomes invalid.
 class LoginIT {
   private GuardedServer server;
   private Client client;
@@ -129,7 +129,7 @@ class LoginIT {
     assertThat(server.logins).hasValue(0);
   }
 
-  /// Servers refuse a watch with a response, not with the end of the stream.
+  /// Servers reject a watch with a response rather than by closing the stream.
   @Test
   void watch_tokenNoLongerValid_isCreatedOnAnotherStream() throws Exception {
     put();
@@ -142,7 +142,7 @@ class LoginIT {
     assertThat(server.logins).hasValue(2);
   }
 
-  /// Expects no events.
+  /// Ignores all events.
   private static final class Deaf implements WatchListener {
     @Override
     public void onEvents(List<Event> events) {}
@@ -151,7 +151,7 @@ class LoginIT {
     public void onError(ClientException reason) {}
   }
 
-  /// Accepts one token. The password is `letmein`.
+  /// Accepts a single token. The password is `letmein`.
   private static final class GuardedServer implements AutoCloseable {
     private static final Metadata.Key<String> TOKEN =
         Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);
@@ -159,7 +159,7 @@ class LoginIT {
 
     final AtomicInteger logins = new AtomicInteger();
 
-    /// The tokens of all puts.
+    /// The token sent with each put.
     final List<String> tokens = new CopyOnWriteArrayList<>();
 
     volatile boolean isOn = true;

@@ -46,24 +46,24 @@ import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
 
-/// A server on the loopback interface that a test controls. Unary calls fail with the statuses in
-/// `failures`, and succeed when there are none left. Streams are handed to the test.
+/// A loopback server scripted by the test. Unary calls fail with the statuses in `failures` and
+/// succeed once it is empty. Streams are handed to the test.
 final class ScriptedServer implements AutoCloseable {
   static final long WAIT_SECONDS = 20;
 
-  /// The id of every lease that is granted.
+  /// The ID of every granted lease.
   static final long LEASE = 0xabc;
 
-  /// The statuses with which the next unary calls fail.
+  /// The statuses to fail the next unary calls with.
   final ConcurrentLinkedQueue<Status> failures = new ConcurrentLinkedQueue<>();
 
   /// All unary requests, in order.
   final List<Object> received = new CopyOnWriteArrayList<>();
 
-  /// The header `hasleader` of every call, or "none".
+  /// The `hasleader` header of each call, or "none".
   final List<String> hasLeader = new CopyOnWriteArrayList<>();
 
-  /// The certificate of the client in every call with TLS, if it presented one.
+  /// The client certificate of each TLS call that presented one.
   final List<Certificate> callers = new CopyOnWriteArrayList<>();
 
   final BlockingQueue<Stream<WatchRequest, WatchResponse>> watches = new LinkedBlockingQueue<>();
@@ -73,10 +73,10 @@ final class ScriptedServer implements AutoCloseable {
   volatile RangeResponse rangeAnswer = RangeResponse.newBuilder().setCount(7).build();
   volatile TxnResponse txnAnswer = TxnResponse.newBuilder().setSucceeded(true).build();
 
-  /// Whether unary calls get no answer.
+  /// If set, unary calls get no response.
   volatile boolean isSilent;
 
-  /// Whether the server closes its connections when a unary call comes in.
+  /// If set, the server closes its connections on receiving a unary call.
   volatile boolean hangsUp;
 
   private final Server server;
@@ -105,8 +105,7 @@ final class ScriptedServer implements AutoCloseable {
         new InetSocketAddress(InetAddress.getLoopbackAddress(), port), credentials);
   }
 
-  /// Starts a server on a port that another one has just left. The port may take a moment to become
-  /// free.
+  /// Starts a server on a port just released by another. The port can take a moment to become free.
   static ScriptedServer at(int port) throws IOException, InterruptedException {
     return at(port, InsecureServerCredentials.create());
   }
@@ -126,7 +125,7 @@ final class ScriptedServer implements AutoCloseable {
     }
   }
 
-  /// A stream, seen from the server.
+  /// The server side of a stream.
   record Stream<Q, R>(BlockingQueue<Q> requests, StreamObserver<R> responses) {
     Q next() throws InterruptedException {
       return take(requests);
@@ -139,7 +138,7 @@ final class ScriptedServer implements AutoCloseable {
     return taken;
   }
 
-  /// An address on which nothing listens.
+  /// Returns an address that nothing listens on.
   static String deadEndpoint() throws IOException {
     try (ServerSocket socket = new ServerSocket()) {
       socket.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
@@ -155,7 +154,7 @@ final class ScriptedServer implements AutoCloseable {
     return server.getPort();
   }
 
-  /// Stops like a killed process, and returns when the port is free.
+  /// Stops abruptly, like a killed process, and waits until the port is free.
   @Override
   public void close() {
     server.shutdownNow();
@@ -166,7 +165,7 @@ final class ScriptedServer implements AutoCloseable {
     }
   }
 
-  /// Stops in an orderly way: answers the calls in progress, and accepts no others.
+  /// Shuts down gracefully: completes in-flight calls and accepts no new ones.
   void leave() throws InterruptedException {
     server.shutdown();
     assertThat(server.awaitTermination(WAIT_SECONDS, TimeUnit.SECONDS)).isTrue();

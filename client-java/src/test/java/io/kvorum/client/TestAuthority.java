@@ -13,7 +13,7 @@ import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.cert.X509Certificate;
 
-/// An authority that issues certificates for a test.
+/// A CA that issues test certificates.
 final class TestAuthority {
   private final X509Bundle root;
 
@@ -25,7 +25,7 @@ final class TestAuthority {
             .buildSelfSigned();
   }
 
-  /// Returns a certificate for servers and clients on the loopback interface.
+  /// Issues a client and server certificate for the loopback interface.
   X509Bundle issue() throws Exception {
     return issue(new CertificateBuilder().addSanIpAddress("127.0.0.1"));
   }
@@ -38,7 +38,7 @@ final class TestAuthority {
     Files.writeString(file, root.getCertificatePEM());
   }
 
-  /// What a server presents and whom it trusts. Both can be changed while it runs.
+  /// A server's key manager and trust manager. Both can be updated at runtime.
   record ServerSide(AdvancedTlsX509KeyManager keys, AdvancedTlsX509TrustManager authorities) {
     static ServerSide of(X509Bundle own, TestAuthority trusted) throws Exception {
       ServerSide side =

@@ -30,9 +30,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Clients and servers that encrypt their connections, and what clients say if that cannot work.
+/// Tests TLS connections and the errors the client reports when the handshake fails.
 class TlsIT {
-  /// Longer than a test waits. So a call that fails within the test has not waited for its limit.
+  /// Longer than any test waits, so a call that fails during a test has not run into its deadline.
   private static final Duration ENDLESS = Duration.ofMinutes(10);
 
   private static final WatchListener IGNORED =
@@ -101,7 +101,7 @@ class TlsIT {
     return call.get(ScriptedServer.WAIT_SECONDS, TimeUnit.SECONDS);
   }
 
-  /// Checks that the first call and the first watch of a client fail at once, with this reason.
+  /// Asserts that the client's first call and first watch fail fast with this reason.
   private void assertRefused(Client.Builder settings, String reason) throws Exception {
     try (Client client = settings.build()) {
       assertFails(client.kv().put("k", "v"), reason);
@@ -145,14 +145,14 @@ class TlsIT {
     new TestAuthority("other").writeTo(authorities);
 
     assertRefused(
-        builder(url()), url() + ": the server's certificate is not from a trusted authority");
+        builder(url()), url() + ": the server's certificate is not signed by a trusted CA");
   }
 
   @Test
   void noSettings_serverOfAnAuthorityThatTheJdkDoesNotKnow_failsWithTheReason() throws Exception {
     assertRefused(
         Client.builder(url()).callTimeout(ENDLESS),
-        "the server's certificate is not from a trusted authority");
+        "the server's certificate is not signed by a trusted CA");
   }
 
   @Test
@@ -189,7 +189,7 @@ class TlsIT {
         builder(url()), "the server does not speak TLS, so the URL must begin with http:");
   }
 
-  /// Kvorum answers clients without TLS in HTTP/1, and so does this server.
+  /// Responds to plaintext clients in HTTP/1, as Kvorum does.
   @Test
   void serverWithTls_calledWithoutIt_failsWithTheReason() throws Exception {
     try (ServerSocket port = new ServerSocket(0, 0, InetAddress.getLoopbackAddress())) {
@@ -220,7 +220,7 @@ class TlsIT {
   void serverThatDemandsACertificate_calledWithoutOne_failsWithTheReason() throws Exception {
     assertRefused(
         Client.builder(url()).callTimeout(ENDLESS).trustedAuthorities(authorities),
-        "the server demands a certificate, and this client presents none");
+        "the server requires a client certificate, but none was presented");
   }
 
   @Test
@@ -228,7 +228,7 @@ class TlsIT {
     write(new TestAuthority("other").issue());
 
     assertRefused(
-        builder(url()), "the server refuses this client, probably because of its certificate: ");
+        builder(url()), "the server rejected this client, probably because of its certificate: ");
   }
 
   @Test
@@ -254,7 +254,7 @@ class TlsIT {
         .hasMessage(key + ": the private key does not belong to the certificate");
   }
 
-  /// A member is restarted with TLS and later without it. The client knows both of its URLs.
+  /// A member restarts with TLS and later without it. The client is configured with both URLs.
   @Test
   void bothUrlsOfAServer_thatIsSwitchedOver_losesNoCall() throws Exception {
     int port = server.port();
@@ -271,8 +271,8 @@ class TlsIT {
     }
   }
 
-  /// The server closes each connection after a second, so the client connects again and again while
-  /// everything changes at once: the authority, and the certificates of both sides.
+  /// The server closes each connection after a second, so the client keeps reconnecting while the
+  /// CA and both certificates are rotated together.
   @Test
   void everythingReplaced_whileCallsRun_losesNoCall() throws Exception {
     server.close();

@@ -23,7 +23,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/// Watches at servers that close streams, split responses, compact history or do not answer.
+/// Tests watches against servers that close streams, fragment responses, compact history or do not
+/// respond.
 class WatchIT {
   private ScriptedServer first;
   private ScriptedServer second;
@@ -43,7 +44,8 @@ class WatchIT {
     second.close();
   }
 
-  /// Records the calls of a listener in order: lists of revisions, progress as text, and errors.
+  /// Records listener callbacks in order: events as lists of revisions, progress as strings, and
+  /// errors.
   private static class Told implements WatchListener {
     final BlockingQueue<Object> calls = new LinkedBlockingQueue<>();
 
@@ -248,7 +250,7 @@ class WatchIT {
         .isInstanceOfSatisfying(
             CompactedException.class,
             compacted -> assertThat(compacted.compactedRevision()).isEqualTo(77));
-    assertThat(cancelledId(stream)).as("the client cancels it, too").isEqualTo(4);
+    assertThat(cancelledId(stream)).as("the client also cancels the watch").isEqualTo(4);
     stream.responses().onNext(events(5, 3).build());
     assertThat(other.next()).isEqualTo(List.of(3L));
   }
@@ -347,7 +349,7 @@ class WatchIT {
     release.countDown();
 
     assertThat(creation(stream).getStartRevision())
-        .as("events after the bound were not read")
+        .as("events past the limit were not read")
         .isEqualTo(4);
     stream.responses().onNext(created(2, 9));
     stream.responses().onNext(events(2, 4, 5).build());

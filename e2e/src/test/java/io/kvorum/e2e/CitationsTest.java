@@ -16,8 +16,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/// Comments, tests and documents cite rules and sections of `docs/spec` that exist, by their whole
-/// names.
+/// Checks that comments, tests and docs cite only existing rules and sections of `docs/spec`, using
+/// fully qualified names.
 class CitationsTest {
   private static final Path ROOT = Path.of(System.getProperty("kvorum.root", "."));
   private static final Pattern SOURCE = Pattern.compile(".+\\.(java|md|scenario|patch)");
@@ -27,13 +27,13 @@ class CitationsTest {
   private static final Pattern NEW_RULE = Pattern.compile("\\*\\*(" + RULE + ")\\*\\*");
   private static final Pattern NEW_SECTION = Pattern.compile("(?m)^##+ ([0-9]+(\\.[0-9]+)?)");
 
-  /// `spec/PAGE.md §1, §2.3`, or from one page to another `[PAGE.md](PAGE.md) §1`.
+  /// Matches `spec/PAGE.md §1, §2.3`, or `[PAGE.md](PAGE.md) §1` between spec pages.
   private static final Pattern SECTIONS =
       Pattern.compile("(?:spec/|]\\()([a-z0-9.-]+\\.md)\\)?((,|–| and| to)? ?§[0-9.]*[0-9])+");
 
   private static final Pattern SECTION = Pattern.compile("§([0-9.]*[0-9])");
 
-  /// A page without its folder, or a comment with a rule in brackets that does not say whose it is.
+  /// Matches a page without its directory, or a parenthesized rule without its spec prefix.
   private static final Pattern SHORTENED =
       Pattern.compile(
           "(?<!/)\\b(api|operations|raft|mvcc)\\.md (§|[A-Z]+[0-9]).*"

@@ -24,8 +24,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// Runs `./kvorum` in a fresh checkout, with scripts in place of Maven and the JDK. The script for
-/// Maven waits for a line in the named pipe `go`, and writes its begin and its end to the file
+/// Runs `./kvorum` in a fresh checkout with stub scripts for Maven and the JDK. The Maven stub
+/// blocks until it reads a line from the named pipe `go`, and logs its start and exit to the file
 /// `story`.
 class LauncherIT {
   private static final Path ROOT = Path.of(System.getProperty("kvorum.root", "."));
@@ -64,10 +64,10 @@ class LauncherIT {
       case "$*" in *io.kvorum.cli.server.ServerCommand*) echo "served, LC_ALL=$LC_ALL: $*" ;; esac
       """;
 
-  /// Finds the commands in the launcher's help.
+  /// Matches the commands in the launcher's help.
   private static final Pattern COMMAND = Pattern.compile("^  (\\S+)", Pattern.MULTILINE);
 
-  /// Finds the commands in the server's help.
+  /// Matches the commands in the server's help.
   private static final Pattern EXAMPLE = Pattern.compile("^  kvorum (\\S+)", Pattern.MULTILINE);
 
   @TempDir Path directory;
@@ -123,7 +123,7 @@ class LauncherIT {
     assertThat(file.toFile().setExecutable(true)).isTrue();
   }
 
-  /// Makes a program of this machine available to the launcher.
+  /// Makes a system tool available to the launcher.
   private void offer(String tool) throws IOException {
     var found = Processes.find(tool);
     if (found.isPresent()) {
@@ -148,7 +148,7 @@ class LauncherIT {
     return process;
   }
 
-  /// Lets one run of Maven finish. Waits until Maven has started.
+  /// Waits for Maven to start, then lets that run finish.
   private void letMavenEnd() throws IOException {
     Files.writeString(checkout.resolve("go"), "on\n");
   }
@@ -209,9 +209,8 @@ class LauncherIT {
     assertThat(story()).containsExactly("begin", "end", "begin", "end");
   }
 
-  /// Starts the server as a service manager or a container does. The arguments are written to a
-  /// script, because the JVM of this test may itself run without a locale and could not pass them
-  /// on.
+  /// Starts the server the way a service manager or container does. The arguments go through a
+  /// script because the test JVM may itself have no locale and be unable to pass them.
   @Test
   void serverWithoutALocale_givenNamesBeyondAscii_keepsThem() throws Exception {
     Path built = Path.of("cli", "target", "dist");
@@ -245,7 +244,7 @@ class LauncherIT {
     Processes.run(start.toString());
   }
 
-  /// Creates a stamp file of the launcher that is newer than all sources.
+  /// Creates a launcher stamp file that is newer than all sources.
   private static void stamp(Path file, int minutesFromNow) throws IOException {
     Files.createFile(file);
     Files.setLastModifiedTime(

@@ -7,7 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.regex.Pattern;
 
-/// Checks that the log lines of a member are written for operators, who do not know Java.
+/// Checks that a member's log is readable by operators who do not know Java.
 public final class OperatorWords {
   private static final Pattern STACK_TRACE = Pattern.compile(",\"stacktrace\":\".*");
 
@@ -16,14 +16,14 @@ public final class OperatorWords {
 
   private OperatorWords() {}
 
-  /// Fails with the lines of a member's output that contain such text.
+  /// Fails if any line of the member's output exposes Java internals.
   public static void assertIn(Path output) throws IOException {
     assertThat(
             Files.readAllLines(output).stream()
                 .filter(line -> line.startsWith("{"))
                 .map(line -> STACK_TRACE.matcher(line).replaceFirst(""))
                 .filter(line -> JAVA.matcher(line).find()))
-        .as("log lines that only a Java developer understands")
+        .as("log lines that expose Java internals")
         .isEmpty();
   }
 }

@@ -31,7 +31,7 @@ class PortsIT {
     assertTrue(Ports.tryReserve(port));
   }
 
-  /// A process that takes a port, prints its number, and runs until it is killed.
+  /// A process that reserves a port, prints its number, and runs until killed.
   static final class Other {
     private Other() {}
 

@@ -5,7 +5,7 @@ import com.google.errorprone.annotations.FormatString;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/// Checks that the program keeps its own rules, in every build.
+/// Assertions that are enabled in every build.
 public final class Invariant {
   private Invariant() {}
 
@@ -16,8 +16,7 @@ public final class Invariant {
     }
   }
 
-  /// Like [#check(boolean, String)], with the values that explain the violation. The message is
-  /// only formatted on failure.
+  /// Like [#check(boolean, String)], with a format string that is evaluated only on failure.
   @FormatMethod
   public static void check(
       boolean condition, @FormatString String format, @Nullable Object... arguments) {

@@ -1,7 +1,7 @@
 package io.kvorum.invariant;
 
-/// Thrown when the program has broken one of its own rules. It must not go on: after this, it may
-/// not send, acknowledge or write anything.
+/// Thrown when an internal invariant is violated. This is fatal: the process must not send,
+/// acknowledge or write anything afterward.
 public final class InvariantViolation extends RuntimeException {
   public InvariantViolation(String message) {
     super(message);

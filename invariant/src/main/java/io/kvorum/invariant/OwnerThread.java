@@ -2,16 +2,16 @@ package io.kvorum.invariant;
 
 import org.jspecify.annotations.Nullable;
 
-/// Remembers which thread owns a piece of state, and fails when another thread uses it.
+/// Enforces thread confinement: fails when state is accessed by any thread other than its owner.
 ///
-/// The first thread that calls [#check()] becomes the owner. So one thread can create an object and
-/// hand it over to another once.
-@SuppressWarnings("ReferenceEquality") // a thread is its own identity
+/// The first thread to call [#check()] becomes the owner, so an object can be created on one thread
+/// and handed off to another once.
+@SuppressWarnings("ReferenceEquality") // threads are compared by identity
 public final class OwnerThread {
   private final String state;
   private volatile @Nullable Thread owner;
 
-  /// Guards a piece of state. Messages call it `state`, for example `RaftCore`.
+  /// Creates a checker. `state` names the guarded state in error messages, for example `RaftCore`.
   public OwnerThread(String state) {
     this.state = state;
   }

@@ -1,8 +1,8 @@
-/// Checks that all modules use. They stay on in production.
+/// Invariant checks shared by all modules. They remain enabled in production.
 ///
-/// A broken invariant (`InvariantViolation`) means that the program is wrong. It must reach the
-/// member's one handler for fatal errors, which halts the process. Never report an expected failure
-/// this way. Start reading at [io.kvorum.invariant.Invariant].
+/// A violation (`InvariantViolation`) indicates a bug. It must propagate to the member's fatal
+/// error handler, which halts the process. Never use it for expected failures. Start reading at
+/// [io.kvorum.invariant.Invariant].
 @NullMarked
 package io.kvorum.invariant;
 

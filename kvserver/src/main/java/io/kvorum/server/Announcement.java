@@ -18,11 +18,12 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Publishes a member's name and client URLs to the cluster, and retries until that succeeds. When
-/// this member has applied its own announcement, it has also applied everything that was committed
-/// before its start. Only then may it serve: clients would see revisions go backwards otherwise.
+/// Publishes a member's name and client URLs to the cluster, retrying until it succeeds. Once the
+/// member has applied its own attributes, it has also applied everything committed before it
+/// started. It must not serve clients before then, or they could see revisions go backward.
 ///
-/// A cluster that refuses the command is probably overloaded, so the pause between attempts grows.
+/// A rejected proposal usually means that the cluster is overloaded, so retries use exponential
+/// backoff.
 final class Announcement {
   private static final Logger log = LoggerFactory.getLogger(Announcement.class);
   private static final Duration FIRST_PAUSE = Duration.ofMillis(100);
@@ -34,7 +35,8 @@ final class Announcement {
   private final Supplier<ClusterState> cluster;
   private final Timer timer;
   private final CompletableFuture<Void> done = new CompletableFuture<>();
-  private Duration pause = FIRST_PAUSE; // written by the callback of the only attempt under way
+  private Duration pause =
+      FIRST_PAUSE; // written only by the callback of the single in-flight attempt
 
   Announcement(
       MemberConfig config,
@@ -49,18 +51,18 @@ final class Announcement {
     this.timer = timer;
   }
 
-  /// Runs tasks after a delay, on a thread of its own.
+  /// Runs delayed tasks on a dedicated thread.
   interface Timer {
-    /// Runs `task` when `delay` has passed.
+    /// Runs `task` after `delay`.
     ///
-    /// @throws RejectedExecutionException if the member stops
+    /// @throws RejectedExecutionException if the member is stopping
     void schedule(Runnable task, Duration delay);
   }
 
-  /// Starts the announcement.
+  /// Starts publishing.
   ///
-  /// @return a future that completes once this member has applied the announcement, and that fails
-  ///   with [StartFailure] if the member stops before
+  /// @return a future that completes once this member has applied its attributes, or fails with
+  ///   [StartFailure] if the member stops first
   CompletableFuture<Void> make() {
     submit(
         LogCommand.newBuilder()
@@ -74,7 +76,7 @@ final class Announcement {
     return done;
   }
 
-  /// Proposes a cluster version if the cluster has none yet, with this program's feature level.
+  /// Proposes a cluster version, with this binary's feature level, if the cluster has none yet.
   /// After an upgrade, the leader raises both.
   private void decideVersion() {
     if (cluster.get().version().isPresent()) {
@@ -106,7 +108,8 @@ final class Announcement {
           public void failed(ProposalFailure failure) {
             if (failure instanceof ProposalFailure.StoppedBefore
                 || failure instanceof ProposalFailure.StoppedAfter) {
-              done.completeExceptionally(new StartFailure("the member stops before it has joined"));
+              done.completeExceptionally(
+                  new StartFailure("the member stopped before joining the cluster"));
               return;
             }
             log.atWarn()
@@ -117,8 +120,8 @@ final class Announcement {
         });
   }
 
-  /// Submits the command again after a pause. The failed attempt may still be committed, but
-  /// applying the command twice does no harm.
+  /// Resubmits the command after a backoff. The failed attempt might still commit, but the command
+  /// is idempotent.
   private void retryLater(LogCommand asked, Runnable next) {
     Duration delay = pause;
     Duration doubled = delay.multipliedBy(2);
@@ -126,7 +129,8 @@ final class Announcement {
     try {
       timer.schedule(() -> submit(asked.toBuilder(), next), delay);
     } catch (RejectedExecutionException e) {
-      done.completeExceptionally(new StartFailure("the member stops before it has joined", e));
+      done.completeExceptionally(
+          new StartFailure("the member stopped before joining the cluster", e));
     }
   }
 }

@@ -8,12 +8,11 @@ import java.util.Set;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// The rules for `--cipher-suites`, which accepts the same names as in etcd (spec/operations.md
-/// §5.12).
+/// Validates `--cipher-suites`, which accepts the same names as etcd (spec/operations.md §5.12).
 final class CipherSuites {
   private static final Logger log = LoggerFactory.getLogger(CipherSuites.class);
 
-  /// The suites that both TLS engines support. Go considers the same ones secure.
+  /// The suites supported by both TLS engines. These are also the ones Go considers secure.
   private static final Set<String> SUPPORTED =
       Set.of(
           "TLS_AES_128_GCM_SHA256",
@@ -30,7 +29,7 @@ final class CipherSuites {
           "TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384",
           "TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305_SHA256");
 
-  /// The other suites that etcd accepts. At least one of the engines lacks each of them.
+  /// The remaining suites that etcd accepts. Each is unsupported by at least one engine.
   private static final Set<String> INSECURE =
       Set.of(
           "TLS_ECDHE_ECDSA_WITH_AES_128_CBC_SHA256",

@@ -62,7 +62,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 
-/// The gRPC services that a member offers to clients, built from the parts of the member.
+/// Wires a member's components into the client-facing gRPC services.
 final class ClientApi {
   private static final long TICK_MILLIS = 100;
   private static final long SLOW_TICK_MILLIS = 1000;
@@ -104,7 +104,7 @@ final class ClientApi {
     this.leaderStreams = new LeaderRequiredStreams(standing::knowsLeader, threads.loops());
   }
 
-  /// Tells the services whether this member knows a leader and whether it is a learner.
+  /// Reports whether this member has a leader and whether it is a learner.
   private record Standing(Replica replica) implements MemberStanding {
     @Override
     public boolean knowsLeader() {
@@ -151,7 +151,7 @@ final class ClientApi {
     List<ServerInterceptor> interceptors = new ArrayList<>();
     if (traces.isPresent()) {
       commands = traces.get().around(commands);
-      interceptors.add(traces.get()); // the first one, so that refused calls are traced, too
+      interceptors.add(traces.get()); // first, so that rejected calls are also traced
     }
     ClientServices services =
         new ClientServices(
@@ -192,7 +192,7 @@ final class ClientApi {
         services::decoding);
   }
 
-  /// Returns the way into the log for the commands of clients: authorization, then fair admission.
+  /// Builds the write pipeline for client commands: authorization, then fair admission control.
   private Writes.Commands admitted(AccessControl access) {
     Proposals proposals = replica.proposals();
     return new WriteAuthorization(
@@ -320,8 +320,7 @@ final class ClientApi {
         threads.loops());
   }
 
-  /// Starts the periodic tasks of the services, and the compactions and backups that are
-  /// configured.
+  /// Starts the services' periodic tasks and any configured auto-compaction and scheduled backups.
   void startTimers() {
     threads.every(
         config.consensus().electionTimeout().toMillis(),

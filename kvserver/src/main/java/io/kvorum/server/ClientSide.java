@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// The clients' view of a running member: the gRPC services and the HTTP endpoints on its port.
+/// Serves the gRPC services and HTTP endpoints on a member's client port.
 final class ClientSide implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(ClientSide.class);
 
@@ -48,8 +48,9 @@ final class ClientSide implements AutoCloseable {
     this.api = new ClientApi(config, replica, cluster, metrics, threads);
   }
 
-  /// If peers reject this member, opens the port to tell health checks why, until [#serve]. Does
-  /// nothing otherwise, or if the port is open.
+  /// Opens the port early if peers are rejecting this member, so that health checks report the
+  /// reason until [#serve] is called. Does nothing if there are no rejections or the port is
+  /// already open.
   ///
   /// @throws StartFailure if the port cannot be opened
   void reportRejections() throws StartFailure {
@@ -99,7 +100,7 @@ final class ClientSide implements AutoCloseable {
             config.reportedVersion(),
             config.gates()));
     if (port != null) {
-      port.close(); // it has only reported rejections
+      port.close(); // opened by reportRejections()
       port = null;
       tls.ifPresent(Tls::close);
     }
@@ -171,8 +172,8 @@ final class ClientSide implements AutoCloseable {
         && replica.files().store().auth(AuthState::of).isEnabled();
   }
 
-  /// Returns the task that rewrites the store's files. The member keeps serving meanwhile, but
-  /// tells clients to use other members if etcd's feature gate `StopGRPCServiceOnDefrag` is on.
+  /// Returns the defragmentation task. The member keeps serving while it runs, but steers clients
+  /// to other members if etcd's `StopGRPCServiceOnDefrag` feature gate is enabled.
   private Runnable defragmentation() {
     Runnable rewriting = metrics.timedDefragmentation(replica.files().store()::defragment);
     return config.gates().isOn("StopGRPCServiceOnDefrag") ? notRecommended(rewriting) : rewriting;
@@ -211,7 +212,7 @@ final class ClientSide implements AutoCloseable {
             now.appliedIndex());
   }
 
-  /// Stops accepting connections and lets calls in progress finish.
+  /// Stops accepting connections and lets in-flight calls complete.
   @Override
   public void close() {
     if (port != null) {

@@ -18,9 +18,9 @@ import io.kvorum.replica.peer.PeerPoll;
 import io.kvorum.server.config.MemberConfig;
 import java.util.function.LongSupplier;
 
-/// The member's part in running the cluster. It forwards lease requests to the leader, checks
-/// changes of the membership, moves the leadership, compares the members' data and raises the
-/// cluster version. Its counterpart for clients is [ClientSide].
+/// A member's cluster-level services: lease forwarding, membership change validation, leadership
+/// transfer, corruption checks and cluster version upgrades. The client-facing counterpart is
+/// [ClientSide].
 final class ClusterSide implements AutoCloseable {
   private final KeyHashes hashes;
   private final PeerHandler answers;
@@ -83,12 +83,12 @@ final class ClusterSide implements AutoCloseable {
             ownVersion, replica::clusterState, replica.raft()::status, poll, replica.proposals());
   }
 
-  /// Answers questions from the servers of the other members.
+  /// Returns the handler for peer requests.
   PeerHandler answers() {
     return answers;
   }
 
-  /// Answers lease requests at any member, by asking the leader.
+  /// Returns a lessor that works on any member by forwarding to the leader.
   Lessor lessor() {
     return lessor;
   }
@@ -101,25 +101,24 @@ final class ClusterSide implements AutoCloseable {
     return moves;
   }
 
-  /// Hashes this member's keys, for other members that compare their data and for clients.
+  /// Returns the source of this member's KV hashes, which serves both peers and clients.
   KeyHashes hashes() {
     return hashes;
   }
 
-  /// Compares this member's keys with those of the other members.
+  /// Returns the component that compares this member's KV hash with those of its peers.
   PeerHashes peerHashes() {
     return peerHashes;
   }
 
-  /// Runs the checks that are due and fails requests that have timed out. Called a few times per
-  /// second.
+  /// Runs the periodic checks and fails timed-out requests. Called a few times per second.
   void tick(long nowNanos) {
     lessor.tick(nowNanos);
     checks.tick(nowNanos);
     versions.tick(nowNanos);
   }
 
-  /// Fails all lease requests that wait for the leader, and every later one.
+  /// Fails all pending and future lease requests to the leader.
   @Override
   public void close() {
     lessor.close();

@@ -731,7 +731,7 @@ public final class KvorumServerBuilder {
   }
 
   private static void checkDomainName(String flag, String name) {
-    check(name.matches("[0-9A-Za-z._-]{0,200}"), "--%s is no domain name: %s", flag, name);
+    check(name.matches("[0-9A-Za-z._-]{0,200}"), "--%s is not a valid domain name: %s", flag, name);
   }
 
   private static long checkMemory(String flag, long bytes) {

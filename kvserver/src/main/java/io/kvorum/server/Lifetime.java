@@ -8,12 +8,12 @@ import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Closes the parts of a member and reports why it ends. A member ends because its caller closes
-/// it, its start fails halfway, a failure stops it, or its cluster has removed it.
+/// Closes a member's components and reports why the member stopped. A member stops when it is
+/// closed, fails during startup, hits a fatal error, or is removed from the cluster.
 ///
-/// Every part that has threads, files or native memory is added here. [#close] closes the newest
-/// part first, and goes on if one cannot be closed. Only one thread at a time may add or close
-/// parts; any thread may report a failure or the removal.
+/// Every component that holds threads, files or native memory is registered here. [#close] closes
+/// them in reverse order and continues past failures. Registering and closing are not thread-safe;
+/// any thread can report a failure or a removal.
 class Lifetime implements Thread.UncaughtExceptionHandler, AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(Lifetime.class);
 
@@ -24,14 +24,15 @@ class Lifetime implements Thread.UncaughtExceptionHandler, AutoCloseable {
   private final CompletableFuture<Void> failure = new CompletableFuture<>();
   private volatile Runnable halt = () -> {};
 
-  /// @param whenFailed called once, by any thread, with the failure that stops the member
-  /// @param whenRemoved called once when the cluster has removed the member and it may end
+  /// @param whenFailed called once, on any thread, with the fatal error
+  /// @param whenRemoved called once when the member has been removed from the cluster and can shut
+  ///   down
   Lifetime(Consumer<Throwable> whenFailed, Runnable whenRemoved) {
     this.whenFailed = whenFailed;
     this.whenRemoved = whenRemoved;
   }
 
-  /// Adds a part that [#close] will close. Add each part as soon as it holds something to close.
+  /// Registers a component with [#close]. Call it as soon as the component holds resources.
   ///
   /// @return the argument
   <T extends AutoCloseable> T add(T part) {
@@ -39,14 +40,14 @@ class Lifetime implements Thread.UncaughtExceptionHandler, AutoCloseable {
     return part;
   }
 
-  /// Sets the action that stops the member from sending or acknowledging anything after a failure.
+  /// Sets the action that keeps the member from sending or acknowledging anything after a failure.
   /// It must not block.
   void haltedBy(Runnable how) {
     halt = how;
   }
 
-  /// Stops the member because of a failure. Only the first failure is reported, since later ones
-  /// follow from it.
+  /// Stops the member after a fatal error. Only the first failure is reported; later ones are side
+  /// effects of it.
   void fail(Throwable cause) {
     if (!isFailed.compareAndSet(false, true)) {
       return;
@@ -54,7 +55,7 @@ class Lifetime implements Thread.UncaughtExceptionHandler, AutoCloseable {
     try {
       halt.run();
     } finally {
-      whenFailed.accept(cause); // comes first: it may end the process with a status of its own
+      whenFailed.accept(cause); // runs first, so that it can exit with its own status
       failure.completeExceptionally(cause);
     }
   }
@@ -69,7 +70,7 @@ class Lifetime implements Thread.UncaughtExceptionHandler, AutoCloseable {
     fail(error);
   }
 
-  /// Makes `result` fail when the member fails, so that a start does not wait for ever.
+  /// Completes `result` exceptionally if the member fails, so that startup does not hang.
   ///
   /// @return the argument
   <T> CompletableFuture<T> orFailure(CompletableFuture<T> result) {
@@ -81,27 +82,27 @@ class Lifetime implements Thread.UncaughtExceptionHandler, AutoCloseable {
     return result;
   }
 
-  /// Checks that the member has not failed while it started.
+  /// Checks that the member has not failed during startup.
   ///
-  /// @throws StartFailure with the cause, if it has
+  /// @throws StartFailure if it has, with the failure as the cause
   void requireNoFailure() throws StartFailure {
     if (failure.isCompletedExceptionally()) {
-      throw new StartFailure("the member failed while it started", failure.exceptionNow());
+      throw new StartFailure("the member failed during startup", failure.exceptionNow());
     }
   }
 
-  /// Reports that the cluster has removed this member for good.
+  /// Reports that this member has been permanently removed from the cluster.
   void removed() {
     whenRemoved.run();
   }
 
-  /// Closes all parts, the newest first. A second call does nothing.
+  /// Closes all components in reverse order of registration. Idempotent.
   ///
-  /// @throws IllegalStateException after all parts were tried, if some could not be closed; its
-  ///   suppressed exceptions say why
+  /// @throws IllegalStateException if any component failed to close, after attempting all of them;
+  ///   the failures are attached as suppressed exceptions
   @Override
   public void close() {
-    IllegalStateException incomplete = new IllegalStateException("some parts were not closed");
+    IllegalStateException incomplete = new IllegalStateException("failed to close some components");
     while (!parts.isEmpty()) {
       try {
         parts.pop().close();

@@ -21,16 +21,15 @@ import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// One running member. Its constructor builds all parts in this order:
+/// A running cluster member. The constructor creates its components in this order:
 ///
 /// files → [MemberThreads] → [Replica] → [ClusterSide] → [ClientSide]
 ///
-/// They are closed in the opposite order, also if the start fails halfway. All parts get their
-/// monotonic clock from here.
+/// They are closed in reverse order, including when startup fails partway. All of them get their
+/// monotonic clock from this class.
 ///
-/// A program may run several members beside its own work. They share only what exists once per Java
-/// virtual machine: memory, logging and native libraries. A member never ends the process or
-/// changes its settings.
+/// An application can embed several members. They share only JVM-wide resources: memory, logging
+/// and native libraries. A member never exits the process or changes process-wide settings.
 final class Member implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(Member.class);
   private static final LongSupplier CLOCK = System::nanoTime;
@@ -48,27 +47,28 @@ final class Member implements AutoCloseable {
   private final ClientSide clients;
   private final AtomicBoolean isClosing = new AtomicBoolean();
 
-  /// Starts a member and returns when it serves clients. This may take until enough other members
-  /// are running. To give up earlier, interrupt the thread.
+  /// Starts a member and blocks until it is serving clients, which may require waiting for a
+  /// quorum. Interrupt the calling thread to abort.
   ///
-  /// Both callbacks run on a thread of the member. [#close] waits for that thread, so another one
-  /// has to call it.
+  /// Both callbacks run on one of the member's threads. [#close] joins that thread, so it must be
+  /// called from a different one.
   ///
-  /// @param failed called once, with the cause, if a disk or the program turns out to be broken.
-  ///   The member then takes no further part in its cluster, acknowledges nothing, and should be
-  ///   closed. If this happens during the start, the start fails as well
-  /// @param removed called once when the cluster has removed the member for good; it should be
-  ///   closed
-  /// @throws StartFailure if the settings or the environment do not allow a start; nothing is left
+  /// @param failed called once with the cause of a storage failure or an internal error. The member
+  ///   then stops participating in the cluster, acknowledges nothing, and should be closed. A
+  ///   failure during startup also makes this method throw
+  /// @param removed called once when the member has been permanently removed from the cluster; it
+  ///   should then be closed
+  /// @throws StartFailure if the configuration or environment prevents startup; nothing is left
   ///   running
   static Member start(MemberConfig config, Consumer<Throwable> failed, Runnable removed)
       throws StartFailure {
     return start(config, new Lifetime(failed, removed));
   }
 
-  /// Starts a member that `lifetime` closes.
+  /// Starts a member managed by `lifetime`.
   ///
-  /// @param lifetime gets each part as soon as that has threads, files or native memory
+  /// @param lifetime each component is registered with it as soon as the component holds threads,
+  ///   files or native memory
   static Member start(MemberConfig config, Lifetime lifetime) throws StartFailure {
     log.atInfo()
         .addKeyValue("name", config.identity().name())
@@ -134,7 +134,7 @@ final class Member implements AutoCloseable {
         .withListener(metrics.logDisk());
   }
 
-  /// Takes part in the cluster: applies the log, then connects to the other members.
+  /// Replays the log, then connects to the peers.
   private void takePart() throws StartFailure {
     lifetime.add(threads::endClock);
     replica.start(new RaftEvents(replica, cluster.moves(), metrics, lifetime));
@@ -149,8 +149,8 @@ final class Member implements AutoCloseable {
     threads.every(TICK_MILLIS, this::tick);
   }
 
-  /// Runs first when the member closes, and hands the leadership to another member. A member that
-  /// has failed leads no longer, so it only fails the requests that still wait.
+  /// The first step of shutdown: transfers leadership to another member. A failed member is no
+  /// longer the leader, so it only fails its pending requests.
   private void stepBack() {
     if (lifetime.hasFailed()) {
       cluster.close();
@@ -167,8 +167,8 @@ final class Member implements AutoCloseable {
     cluster.tick(nowNanos);
   }
 
-  /// Waits until the cluster knows this member, and this member has applied everything that was
-  /// committed before.
+  /// Publishes this member's attributes and waits until it has applied everything committed before
+  /// them.
   private void announce() throws StartFailure {
     Announcement announcement =
         new Announcement(
@@ -190,7 +190,7 @@ final class Member implements AutoCloseable {
     }
   }
 
-  /// Waits for the announcement, and meanwhile reports peers that reject this member.
+  /// Waits for the attributes to be published, reporting any peer rejections in the meantime.
   private void awaitJoined(CompletableFuture<Void> joined)
       throws StartFailure, ExecutionException, InterruptedException {
     while (true) {
@@ -214,12 +214,11 @@ final class Member implements AutoCloseable {
     return replica.clusterState().isLearner(replica.self());
   }
 
-  /// Stops the member with little disturbance for clients. It hands over the leadership, answers
-  /// requests in progress, sends clients to other members, and only then closes the log and the
-  /// store. Returns when every thread has ended and every file is closed. A second call returns at
-  /// once.
+  /// Shuts the member down gracefully. It transfers leadership, drains in-flight requests,
+  /// redirects clients to other members, and only then closes the log and the store. Returns once
+  /// all threads have exited and all files are closed. Subsequent calls return immediately.
   ///
-  /// @throws IllegalStateException if a part could not be closed, after all others were
+  /// @throws IllegalStateException if a component failed to close; all others are still closed
   @Override
   public void close() {
     if (isClosing.compareAndSet(false, true)) {

@@ -13,11 +13,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 
-/// The threads that the parts of a member share. Threads that own state belong to their parts.
+/// The thread pools shared by a member's components. Threads that own state are managed by their
+/// components.
 final class MemberThreads {
   private static final long END_SECONDS = 5;
 
-  /// Small reads mostly wait for the disk, so they can use more threads than there are cores.
+  /// Small reads are mostly I/O-bound, so the pool can be larger than the core count.
   private static final int MIN_SMALL_READ_THREADS = 4;
 
   private final NettyEventLoops loops;
@@ -31,7 +32,8 @@ final class MemberThreads {
   private final Lifetime lifetime;
   private final LongSupplier nanoClock;
 
-  /// Starts the threads. The lifetime ends all but the thread `clock`, which [#endClock] ends.
+  /// Creates the pools. `lifetime` shuts down all of them except the `clock` thread, which is
+  /// stopped by [#endClock].
   MemberThreads(Lifetime lifetime, LongSupplier nanoClock) {
     int cores = Runtime.getRuntime().availableProcessors();
     this.lifetime = lifetime;
@@ -52,8 +54,8 @@ final class MemberThreads {
     lifetime.add(() -> end(backups));
   }
 
-  /// Returns a pool that clients share fairly. Its threads start when they are first needed. Every
-  /// pool has at least two, so that one long task does not hold up all others.
+  /// Returns a pool that is shared fairly among clients. Threads start on demand. Every pool has at
+  /// least two, so that one long task cannot block all others.
   private Executor fairPool(String name, int count) {
     ExecutorService threads = Executors.newFixedThreadPool(count, named(name));
     lifetime.add(() -> end(threads));
@@ -68,12 +70,12 @@ final class MemberThreads {
         .factory();
   }
 
-  /// The event loops of the clients' connections.
+  /// The event loops for client connections.
   NettyEventLoops loops() {
     return loops;
   }
 
-  /// Runs work that may take minutes.
+  /// The pool for long-running tasks, which can take minutes.
   ExecutorService background() {
     return background;
   }
@@ -82,27 +84,27 @@ final class MemberThreads {
     return reads;
   }
 
-  /// Checks the permissions of keep-alives whose lease has many keys.
+  /// The pool that authorizes keep-alives for leases with many keys.
   Executor leaseChecks() {
     return leaseChecks;
   }
 
-  /// Decompresses requests.
+  /// The pool that decompresses requests.
   Executor inflaters() {
     return inflaters;
   }
 
-  /// Hashes and checks passwords.
+  /// The pool that hashes and verifies passwords.
   Executor passwords() {
     return passwords;
   }
 
-  /// The threads `backups-n`.
+  /// The pool of `backups-n` threads.
   Executor backups() {
     return backups;
   }
 
-  /// The thread `clock`. Its tasks must be short.
+  /// The `clock` thread. Tasks must be short.
   ScheduledExecutorService clock() {
     return clock;
   }
@@ -111,8 +113,8 @@ final class MemberThreads {
     return nanoClock;
   }
 
-  /// Calls `body` with the current time every `millis` milliseconds, on the thread `clock`. If it
-  /// throws, the member fails.
+  /// Calls `body` with the current time every `millis` milliseconds on the `clock` thread. An
+  /// exception is fatal to the member.
   void every(long millis, LongConsumer body) {
     Runnable guarded =
         () -> {
@@ -129,8 +131,8 @@ final class MemberThreads {
     end(clock);
   }
 
-  /// Interrupts running tasks and waits a few seconds for them. A defragmentation may take minutes,
-  /// but closing the store waits for it anyway.
+  /// Interrupts running tasks and waits a few seconds for them to finish. Defragmentation can take
+  /// minutes, but closing the store waits for it anyway.
   private static void end(ExecutorService threads) {
     threads.shutdownNow();
     try {

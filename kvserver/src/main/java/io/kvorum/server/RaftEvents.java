@@ -14,8 +14,8 @@ import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Passes the events of the Raft node on to the parts of the member that need them. The thread
-/// `raft` calls it, so it never blocks.
+/// Dispatches Raft node events to the member's components. Runs on the `raft` thread and never
+/// blocks.
 final class RaftEvents implements RaftListener {
   private static final Logger log = LoggerFactory.getLogger(RaftEvents.class);
 
@@ -24,7 +24,7 @@ final class RaftEvents implements RaftListener {
   private final ServerMetrics metrics;
   private final Lifetime lifetime;
 
-  /// @param moves is notified when the leader changes
+  /// @param moves notified of leader changes
   RaftEvents(Replica replica, LeadershipMoves moves, ServerMetrics metrics, Lifetime lifetime) {
     this.replica = replica;
     this.moves = moves;

@@ -47,14 +47,14 @@ import java.util.Set;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 
-/// This member's copy of the replicated state, and the parts that a command passes through before
-/// it is applied:
+/// This member's copy of the replicated state, together with the pipeline that carries a command
+/// from proposal to apply:
 ///
 /// ```
 /// Proposals ------> RaftNode --(committed)--> Applier --> store
 ///     |              ^    ^                      |
-/// ChangeRoute -------+    |                      +--> answers, watchers, members to connect to
-/// LinearizableReads ------+-- PeerSide <--> the other members
+/// ChangeRouter ------+    |                      +--> responses, watchers, peer set
+/// LinearizableReads ------+-- peer transport <--> other members
 /// ```
 ///
 /// [ClusterSide] and [ClientSide] are built on top of it.
@@ -81,13 +81,13 @@ final class Replica {
   private final MemberSnapshots snapshots;
   private final Object following = new Object();
 
-  @GuardedBy("following")
+  @GuardedBy("membershipLock")
   private boolean isOpen;
 
-  /// Builds all parts; [#start] starts them.
+  /// Creates the components without starting them; see [#start].
   ///
-  /// @param watches sends the applied changes to watchers
-  /// @throws StartFailure if the log and the store contradict each other
+  /// @param watches delivers applied changes to watchers
+  /// @throws StartFailure if the log and the store are inconsistent
   Replica(
       MemberConfig config,
       MemberFiles files,
@@ -191,7 +191,7 @@ final class Replica {
     }
   }
 
-  /// Raft counts time in ticks. A tick is a heartbeat interval, as in etcd.
+  /// Raft measures time in ticks. As in etcd, one tick is one heartbeat interval.
   private RaftNodeOptions raftOptions() {
     MemberConfig.Consensus consensus = config.consensus();
     RaftOptions core = RaftOptions.defaults();
@@ -247,7 +247,7 @@ final class Replica {
     return peers;
   }
 
-  /// Proposes membership changes while this member leads.
+  /// Returns the component that proposes membership changes while this member is the leader.
   LeaderChanges leaderChanges() {
     return leaderChanges;
   }
@@ -256,7 +256,7 @@ final class Replica {
     return snapshots;
   }
 
-  /// Starts Raft and the thread `apply`. No other member is connected yet.
+  /// Starts Raft and the `apply` thread. No peers are connected yet.
   void start(RaftEvents events) {
     lifetime.haltedBy(raft::halt);
     lifetime.add(raft).start(events, peers);
@@ -273,9 +273,9 @@ final class Replica {
     applier.start();
   }
 
-  /// Waits until this member has applied every configuration that it knows to be committed. Only
-  /// then may it connect to other members: those of an older configuration may have been removed by
-  /// force, and their messages contradict what this member has committed.
+  /// Waits until this member has applied every configuration known to be committed. It must not
+  /// connect to peers before that: members of an older configuration may have been forcibly
+  /// removed, and their messages would conflict with what this member has committed.
   void awaitCommitted() throws StartFailure {
     try {
       while (appliedIndex.get() < files.recovery().recovered().committedConfiguration()) {
@@ -288,9 +288,9 @@ final class Replica {
     }
   }
 
-  /// Opens the port for the other members and connects to them.
+  /// Opens the peer port and connects to the other members.
   ///
-  /// @param answers answers questions from the servers of the other members
+  /// @param answers handles peer requests
   /// @throws StartFailure if the port cannot be opened
   void open(PeerHandler answers) throws StartFailure {
     try {
@@ -304,8 +304,8 @@ final class Replica {
     follow();
   }
 
-  /// Connects to the members of the last applied state, and checks whether this member still
-  /// belongs to the cluster. Does nothing before [#open].
+  /// Updates the peer set from the last applied membership and checks whether this member has been
+  /// removed. Does nothing before [#open].
   private void follow() {
     ClusterState state;
     synchronized (following) {
@@ -325,7 +325,7 @@ final class Replica {
     }
   }
 
-  /// Fails all requests that wait for Raft, and every later one.
+  /// Fails all pending and future requests that depend on Raft.
   void refuseRequests() {
     try (proposals;
         reads) {
@@ -333,7 +333,7 @@ final class Replica {
     }
   }
 
-  /// Fails requests that have timed out, and does what else is due. Called a few times per second.
+  /// Fails timed-out requests and runs the other periodic tasks. Called a few times per second.
   void tick(long nowNanos) {
     proposals.tick(nowNanos);
     reads.tick(nowNanos);
@@ -344,7 +344,7 @@ final class Replica {
     removal.endIfDue(nowNanos);
   }
 
-  /// Passes commands to this member's Raft node, and membership changes to the leader.
+  /// Routes commands to the local Raft node and membership changes to the leader.
   private final class Log implements Proposals.Log {
     @Override
     public boolean propose(long token, EntryKind kind, ByteString payload) {
@@ -369,7 +369,7 @@ final class Replica {
     }
   }
 
-  /// Ends this member for reasons that come from its peers or from the connections to them.
+  /// Stops this member when peers report its removal or the peer transport fails.
   private final class Ending implements PeerSide.Ending {
     @Override
     public void removed(MemberId by, Set<MemberId> voters) {
@@ -382,7 +382,7 @@ final class Replica {
     }
   }
 
-  /// Passes the events of the thread `apply` on to Raft, the watchers and the peers.
+  /// Forwards events from the `apply` thread to Raft, the watchers and the peer transport.
   private final class Applied implements ApplyListener {
     @Override
     public void changed(List<ChangeSet> changes, long head, long compacted) {

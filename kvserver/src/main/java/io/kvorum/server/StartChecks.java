@@ -11,13 +11,13 @@ import java.util.concurrent.ExecutionException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Refuses a start that would endanger the data of the cluster. These checks ask the other members,
-/// or use what this member knows about them.
+/// Aborts a startup that would endanger the cluster's data. The checks query the other members or
+/// use locally known membership.
 final class StartChecks {
   private static final Logger log = LoggerFactory.getLogger(StartChecks.class);
 
-  /// The number of election timeouts for which a starting member waits to be connected to the
-  /// others. They try to reconnect only now and then.
+  /// How many election timeouts a starting member waits for its peers to connect. Peers only retry
+  /// periodically.
   private static final int CONNECTING_TIMEOUTS = 2;
 
   private final MemberConfig config;
@@ -25,7 +25,7 @@ final class StartChecks {
   private final PeerHashes hashes;
   private final Lifetime lifetime;
 
-  /// @param hashes compares this member's keys with those of the others
+  /// @param hashes compares this member's KV hash with those of its peers
   StartChecks(MemberConfig config, Replica replica, PeerHashes hashes, Lifetime lifetime) {
     this.config = config;
     this.replica = replica;
@@ -33,11 +33,10 @@ final class StartChecks {
     this.lifetime = lifetime;
   }
 
-  /// Refuses to start from a copy of a running member's data directory. The copy would take that
-  /// member's place among its peers, and the two would contradict each other's votes and
-  /// acknowledgements.
+  /// Rejects startup from a copy of a running member's data directory. The copy would impersonate
+  /// that member, and the two would send conflicting votes and acknowledgments.
   ///
-  /// @throws StartFailure if another process answers as this member at its peer URLs
+  /// @throws StartFailure if another process responds as this member at its peer URLs
   void refuseTwin() throws StartFailure {
     List<String> ownUrls =
         replica.clusterState().membership().getMembersList().stream()
@@ -54,16 +53,16 @@ final class StartChecks {
       throw new StartFailure(
           "member "
               + replica.self()
-              + " is running already at "
+              + " is already running at "
               + twin.get()
               + "; a copy of its data directory must not be started");
     }
   }
 
-  /// Refuses to serve data that differ from those of the peers. A member that starts for the first
-  /// time has nothing to compare.
+  /// Runs the initial corruption check against the peers. Skipped on first boot, when there is
+  /// nothing to compare.
   ///
-  /// @throws StartFailure if a peer has other data at the same revision
+  /// @throws StartFailure if a peer has different data at the same revision
   void refuseInconsistency() throws StartFailure {
     if (config.checks().atStart() == MemberConfig.DataChecks.AtStart.TRUSTED
         || replica.files().isFirstBoot()) {
@@ -86,8 +85,7 @@ final class StartChecks {
     }
   }
 
-  /// Waits until all other members are connected, for [#CONNECTING_TIMEOUTS] election timeouts at
-  /// most.
+  /// Waits up to [#CONNECTING_TIMEOUTS] election timeouts for all peers to connect.
   private void awaitConnections() throws InterruptedException {
     long stepMillis = config.consensus().heartbeatInterval().toMillis();
     long limitMillis = CONNECTING_TIMEOUTS * config.consensus().electionTimeout().toMillis();

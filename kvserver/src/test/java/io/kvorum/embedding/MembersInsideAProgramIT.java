@@ -38,13 +38,13 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Starts members as the documentation of the package `io.kvorum.server` says. Each test leaves the
-/// threads that were there before.
+/// Starts members as described in the `io.kvorum.server` package documentation. No test may leak
+/// threads.
 class MembersInsideAProgramIT {
   private static final Duration PATIENCE = Duration.ofSeconds(60);
   private static final ByteString KEY = ByteString.copyFromUtf8("k");
 
-  /// Threads that Netty, gRPC and the JDK keep for the whole process.
+  /// Process-wide threads owned by Netty, gRPC and the JDK.
   private static final List<String> OF_THE_PROCESS =
       List.of("globalEventExecutor", "grpc-", "ForkJoinPool", "CompletableFuture");
 
@@ -52,7 +52,7 @@ class MembersInsideAProgramIT {
   private final BlockingQueue<Throwable> failures = new LinkedBlockingQueue<>();
   private Set<Thread> before = Set.of();
 
-  /// Where a member lives.
+  /// A member's name and ports.
   private record Place(String name, int clientPort, int peerPort) {
     static Place named(String name) throws IOException {
       return new Place(name, Ports.free(), Ports.free());
@@ -80,7 +80,7 @@ class MembersInsideAProgramIT {
   void membersLeaveNoThread() throws InterruptedException {
     for (Thread thread : liveThreads()) {
       if (!before.contains(thread)) {
-        assertThat(thread.join(PATIENCE)).as("%s ends", thread).isTrue();
+        assertThat(thread.join(PATIENCE)).as("%s exits", thread).isTrue();
       }
     }
     assertThat(failures).isEmpty();
@@ -156,7 +156,7 @@ class MembersInsideAProgramIT {
     }
   }
 
-  /// An interrupt closes the files of the thread `log`, as if their disk had gone.
+  /// An interrupt closes the `log` thread's files, which simulates a disk failure.
   @Test
   void diskOfOneBreaks_itsOwnerIsToldOnce_andCanCloseAndStartItAgain() throws Exception {
     Place one = Place.named("one");

@@ -1,4 +1,4 @@
-/// Members inside another program, which sees no more of them than this package does.
+/// Tests members embedded in an application, using only the public API.
 @NullMarked
 package io.kvorum.embedding;
 

@@ -52,8 +52,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/// Users and their rights on a real member (spec/api.md §3.7). Alice may read the key `a`, Bob may
-/// write the key `b`. Holes that other systems have had are named.
+/// Tests users and permissions on a real member (spec/api.md §3.7). Alice can read key `a`, and Bob
+/// can write key `b`. Tests cite the vulnerabilities they cover.
 @ParameterizedClass
 @EnumSource
 class AccessControlIT {
@@ -106,7 +106,7 @@ class AccessControlIT {
     return ByteString.copyFromUtf8(text);
   }
 
-  /// Logs in, and returns the headers for the calls of a user.
+  /// Authenticates and returns the headers for that user's calls.
   private Metadata as(String user) {
     String token =
         AuthGrpc.newBlockingStub(client)
@@ -135,7 +135,7 @@ class AccessControlIT {
         .build();
   }
 
-  /// GHSA-xg4h-6gfc-h4m8: etcd checked another range than the one that it watched.
+  /// GHSA-xg4h-6gfc-h4m8: etcd checked a different range than the one it watched.
   @Test
   void watchOfAllKeys_withTheRightForOne_isDenied() throws Exception {
     try (OpenCall<WatchRequest, WatchResponse> watch =
@@ -179,7 +179,7 @@ class AccessControlIT {
     }
   }
 
-  /// Somebody else may have known the old password.
+  /// The old password may have been compromised.
   @Test
   void watch_passwordChanged_ends() throws Exception {
     try (OpenCall<WatchRequest, WatchResponse> watch =
@@ -201,7 +201,7 @@ class AccessControlIT {
     }
   }
 
-  /// CVE-2026-33343: etcd did not look into nested transactions.
+  /// CVE-2026-33343: etcd did not check nested transactions.
   @Test
   void transaction_withAForeignKeyAnywhere_isDenied() {
     KVBlockingStub alice = as("alice", kv);
@@ -216,8 +216,8 @@ class AccessControlIT {
     }
   }
 
-  /// Returns transactions with this operation: in the branch that runs, in the other one, and in
-  /// nested transactions.
+  /// Returns transactions with this operation in the executed branch, in the other branch, and
+  /// nested.
   private static List<TxnRequest> transactionsWith(RequestOp operation) {
     TxnRequest reached = TxnRequest.newBuilder().addSuccess(operation).build();
     TxnRequest skipped = TxnRequest.newBuilder().addFailure(operation).build();
@@ -248,7 +248,7 @@ class AccessControlIT {
     return PutRequest.newBuilder().setKey(bytes(key));
   }
 
-  /// etcd 21681: in transactions, it asked only for the right to write the key.
+  /// etcd 21681: in transactions, etcd required only write permission on the key.
   @Test
   void put_showingTheOldPairOrUsingALeaseWithOtherKeys_needsMoreThanToWriteItsKey() {
     var _ =
@@ -268,7 +268,7 @@ class AccessControlIT {
     }
   }
 
-  /// etcd 22386: while the store was full, everybody could delete keys and turn access control off.
+  /// etcd 22386: while the store was full, anyone could delete keys and disable auth.
   @Test
   void noSpaceLeft_whatFreesSpaceRequested_needsTheSameRights() {
     var _ =

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// A member joins a cluster that accepts no commands.
+/// Tests a member that joins a cluster that is not accepting proposals.
 class AnnouncementIT {
   private static final ClusterState EMPTY =
       new ClusterState(Alarms.NONE, Membership.getDefaultInstance(), Optional.empty());

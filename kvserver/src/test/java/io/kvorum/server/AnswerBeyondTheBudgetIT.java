@@ -22,14 +22,14 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/// A unary answer that is larger than the memory for all large answers.
+/// Tests a unary response that exceeds the entire memory budget for large responses.
 class AnswerBeyondTheBudgetIT {
   private static final int BUDGET_BYTES = 16 << 20;
   private static final int VALUE_BYTES = 1_000_000;
   private static final int KEYS = 24;
 
-  /// If a cancelled call kept its thread or its half of the budget, this many calls would leave
-  /// none.
+  /// If a canceled call leaked its thread or its half of the budget, this many calls would exhaust
+  /// them.
   private static final int GONE_CLIENTS = 10;
 
   private static final ByteString ZERO = ByteString.copyFrom(new byte[1]);

@@ -1,6 +1,6 @@
 package io.kvorum.server;
 
-/// How a test calls the methods of the client API.
+/// The protocol a test uses to call the client API.
 enum ApiForm {
   GRPC,
   /// Through the gateway; see [JsonChannel].

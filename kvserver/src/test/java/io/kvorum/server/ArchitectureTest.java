@@ -11,7 +11,7 @@ import io.kvorum.server.maintenance.MaintenanceService;
 import io.kvorum.server.rpc.AccessControl;
 import org.junit.jupiter.api.Test;
 
-/// Checks the rules of spec/code.md §1, 2.3, 2.5 and 2.7 that class files can show.
+/// Checks the rules in spec/code.md §1, 2.3, 2.5 and 2.7 that can be verified from class files.
 class ArchitectureTest {
   private static final JavaClasses CLASSES =
       new ClassFileImporter()
@@ -50,8 +50,8 @@ class ArchitectureTest {
         .check(CLASSES);
   }
 
-  /// Whoever reads keys for a client has to say which, and is judged. [MaintenanceService] only
-  /// hashes the store, and its methods need the role `root`.
+  /// Code that reads keys for a client must declare them and be authorized. [MaintenanceService]
+  /// only hashes the store, and its methods require the `root` role.
   @Test
   void keys_readByServices_onlyThroughAccessControl() {
     noClasses()

@@ -34,7 +34,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// The traces of calls that a collector receives (spec/operations.md §5.16).
+/// Tests the call traces that a collector receives (spec/operations.md §5.16).
 class CallTracesIT {
   private static final String TRACE = "0af7651916cd43dd8448eb211c80319c";
   private static final String CALLER = "b7ad6b7169203331";
@@ -67,7 +67,7 @@ class CallTracesIT {
         var _ =
             KVGrpc.newBlockingStub(member.channel())
                 .range(RangeRequest.newBuilder().setKey(KEY).build());
-      } // when it stops, it sends the spans
+      } // spans are flushed on shutdown
 
       assertThat(collector.spans())
           .containsExactlyInAnyOrder(
@@ -112,9 +112,9 @@ class CallTracesIT {
         + " server.port=?}";
   }
 
-  /// Receives spans as an OpenTelemetry collector does.
+  /// A minimal OpenTelemetry collector.
   private static final class Collector implements AutoCloseable {
-    /// A message without fields keeps everything that it is parsed from as unknown fields.
+    /// A message with no fields retains all parsed data as unknown fields.
     private static final MethodDescriptor.Marshaller<StatusRequest> ANY =
         ProtoUtils.marshaller(StatusRequest.getDefaultInstance());
 
@@ -150,7 +150,7 @@ class CallTracesIT {
       return "127.0.0.1:" + server.getPort();
     }
 
-    /// The attributes of the members that have sent something.
+    /// Returns the attributes of the members that have exported spans.
     List<String> members() {
       return batches()
           .flatMap(batch -> parts(batch, 1))
@@ -158,7 +158,7 @@ class CallTracesIT {
           .toList();
     }
 
-    /// The names, attributes and events of all spans.
+    /// Returns the names, attributes and events of all spans.
     List<String> spans() {
       return sent()
           .map(
@@ -171,7 +171,7 @@ class CallTracesIT {
           .toList();
     }
 
-    /// The traces to which the spans belong.
+    /// Returns the traces that the spans belong to.
     List<String> traces() {
       return sent()
           .flatMap(span -> parts(span, 1))
@@ -187,7 +187,7 @@ class CallTracesIT {
       return batches().flatMap(batch -> parts(batch, 2)).flatMap(scope -> parts(scope, 2));
     }
 
-    /// Shows attributes whose values are texts or integers.
+    /// Formats attributes with string or integer values.
     private static String attributes(Stream<ByteString> pairs) {
       TreeMap<String, String> values = new TreeMap<>();
       for (ByteString pair : pairs.toList()) {

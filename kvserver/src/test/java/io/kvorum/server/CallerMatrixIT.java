@@ -74,11 +74,11 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/// Calls every method that a member serves, as everybody who could call it, and compares the codes
-/// and texts of the answers with `caller-matrix.txt`. A method that comes later fails here until it
-/// has a row there. The gateway must give the same answers as gRPC.
+/// Calls every served method as every kind of principal, and compares the status codes and messages
+/// with `caller-matrix.txt`. A new method fails this test until it has a row there. The gateway
+/// must respond the same way as gRPC.
 ///
-/// CVE-2026-33413: some methods of etcd asked nobody who called them.
+/// CVE-2026-33413: some etcd methods did not authenticate the caller.
 class CallerMatrixIT {
   private static final String OK = "OK";
   private static final String NO_NAME = "INVALID_ARGUMENT: etcdserver: user name is empty";
@@ -87,7 +87,7 @@ class CallerMatrixIT {
       "INVALID_ARGUMENT: etcdserver: revision of auth store is old";
   private static final String DENIED = "PERMISSION_DENIED: etcdserver: permission denied";
 
-  /// The gateway accepts no certificates for users (spec/api.md §6).
+  /// The gateway does not support certificate authentication (spec/api.md §6).
   private static final String NOT_FOR_CERTIFICATES = "UNKNOWN: HTTP 400";
 
   private static final Map<String, MethodDescriptor<?, ?>> METHODS =
@@ -113,7 +113,7 @@ class CallerMatrixIT {
   private static final long LONG_AGO = 1;
   private static final long NEVER = 4_000_000_000L;
 
-  /// Who makes a call, and how he shows it.
+  /// The principal and how it authenticates.
   private enum CallerKind {
     NO_CREDENTIALS,
     WRONG_TOKEN,
@@ -125,7 +125,7 @@ class CallerMatrixIT {
     CERTIFICATE_OF_THE_SAME_USER
   }
 
-  /// What a request needs.
+  /// The permission a request requires.
   private enum Need {
     NOTHING("plain", "plain"),
     NO_FALSE_TOKEN("plain", "plain"),
@@ -136,10 +136,10 @@ class CallerMatrixIT {
     TO_BE_SHOWN("reader", "owner"),
     ROOT("deputy", "owner");
 
-    /// The user who has this right, and no other.
+    /// The user who has only this permission.
     final String holder;
 
-    /// The user who has all rights for keys except for this one.
+    /// The user who has every key permission except this one.
     final String other;
 
     Need(String holder, String other) {
@@ -196,7 +196,7 @@ class CallerMatrixIT {
       };
     }
 
-    /// As in etcd, only requests for keys compare the auth revision of the token.
+    /// As in etcd, only KV requests check the token's auth revision.
     private boolean checksAuthRevision() {
       return switch (need) {
         case READ, WRITE, READ_AND_WRITE -> true;
@@ -228,7 +228,7 @@ class CallerMatrixIT {
   private JsonChannel json;
   private JsonChannel jsonWithCertificate;
 
-  /// Starts a member that clients can also use without a certificate, at another port.
+  /// Starts a member with a second port that does not require a client certificate.
   @BeforeEach
   void start() throws Exception {
     authority = new TestAuthority(directory.resolve("certificates"));
@@ -287,7 +287,7 @@ class CallerMatrixIT {
     return Grpc.newChannelBuilderForAddress("127.0.0.1", port, credentials).build();
   }
 
-  /// Adds a user with a role of the same name that has these permissions.
+  /// Adds a user and a role of the same name with these permissions.
   private static void addUser(AuthBlockingStub auth, String name, Permission... permissions) {
     var _ =
         auth.userAdd(
@@ -337,13 +337,13 @@ class CallerMatrixIT {
     }
   }
 
-  /// Undoes what those have changed who were allowed to.
+  /// Reverts the changes made by the authorized calls.
   private void restore() throws Exception {
     for (String line :
         List.of(
             "ROOT | etcdserverpb.Auth/AuthEnable | | OK",
             "USER | etcdserverpb.Lease/LeaseGrant | ID: 7 TTL: 9000 | OK",
-            "WRITE | etcdserverpb.Lease/LeaseRevoke | ID: 8 | OK", // with the keys of its locks
+            "WRITE | etcdserverpb.Lease/LeaseRevoke | ID: 8 | OK", // also deletes its lock keys
             "USER | etcdserverpb.Lease/LeaseGrant | ID: 8 TTL: 9000 | OK",
             "WRITE | etcdserverpb.KV/Put | key: 'k' lease: 7 | OK")) {
       var _ = outcome(ApiForm.GRPC, Row.of(line), CallerKind.ROOT);
@@ -370,12 +370,12 @@ class CallerMatrixIT {
     return outcome(channel, row.method, headers, row.request);
   }
 
-  /// Makes a call, and returns its status, or [#OK] if there is a response.
+  /// Makes a call and returns its status, or [#OK] if there is a response.
   private static <Q, A> String outcome(
       Channel channel, MethodDescriptor<Q, A> method, Metadata headers, Message request)
       throws InterruptedException {
     try (OpenCall<Q, A> call = new OpenCall<>(channel, method, headers)) {
-      @SuppressWarnings("unchecked") // the request was read for this method
+      @SuppressWarnings("unchecked") // the request was parsed for this method
       Q typed = (Q) request;
       call.send(typed);
       Optional<A> response = call.next();
@@ -397,7 +397,7 @@ class CallerMatrixIT {
                     + ": ");
   }
 
-  /// Makes a JSON Web Token that stays valid when users or roles change.
+  /// Creates a JWT that stays valid when users or roles change.
   private static String token(String user, String secret, long expirySeconds)
       throws GeneralSecurityException {
     return token(user, secret, expirySeconds, 1_000_000_000);
@@ -451,7 +451,7 @@ class CallerMatrixIT {
     assertThat(servedMethods()).isEqualTo(rows);
   }
 
-  /// Returns the full names of all methods, as the member tells them to everybody.
+  /// Returns the full names of all methods, as listed by server reflection.
   private Set<String> servedMethods() throws Exception {
     Set<String> methods = new TreeSet<>();
     try (OpenCall<ServerReflectionRequest, ServerReflectionResponse> reflection =

@@ -41,8 +41,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// With `--client-cert-auth`, the common name of a certificate is the name of the user (spec/api.md
-/// §3.7). Alice may write the key `a`.
+/// With `--client-cert-auth`, the certificate's common name is the user name (spec/api.md §3.7).
+/// Alice can write key `a`.
 class CertificateUsersIT {
   @TempDir private Path directory;
   private final List<ManagedChannel> channels = new ArrayList<>();
@@ -56,7 +56,7 @@ class CertificateUsersIT {
     place = EmbeddedMember.in(directory, "alone");
   }
 
-  /// Starts a member that accepts certificates of the authority.
+  /// Starts a member that trusts the CA.
   private void start() throws Exception {
     TlsConfig.KeyPair server = authority.issue("server", "127.0.0.1");
     start(TlsOptions.of(server.certificate(), server.key()).withTrustedCa(authority.certificate()));
@@ -145,7 +145,7 @@ class CertificateUsersIT {
     assertThat(refusal(connect("stranger"), "a")).isEqualTo("etcdserver: permission denied");
   }
 
-  /// The certificate belongs to the gateway then, and not to its client.
+  /// The certificate identifies the gateway, not its client.
   @Test
   void callThroughAGateway_withTheGatewaysCertificate_isOfNobody() throws Exception {
     start();
@@ -158,7 +158,7 @@ class CertificateUsersIT {
     assertThat(refusal(gateway, "a")).isEqualTo("etcdserver: user name is empty");
   }
 
-  /// The client has to know that its certificate does not count there.
+  /// The client must learn that the gateway does not authenticate by certificate.
   @Test
   void gateway_calledWithACertificate_refuses() throws Exception {
     start();
@@ -177,7 +177,7 @@ class CertificateUsersIT {
     }
   }
 
-  /// Patroni and APISIX connect with such a certificate, and authenticate with a password.
+  /// Patroni and APISIX connect with such a certificate and authenticate with a password.
   @Test
   void gateway_certificateWithoutCommonName_authorizesByToken() throws Exception {
     start();
@@ -208,7 +208,7 @@ class CertificateUsersIT {
     }
   }
 
-  /// With `--auto-tls`, a member accepts every certificate, even one that its owner has made.
+  /// With `--auto-tls`, a member accepts any certificate, including self-signed ones.
   @Test
   void certificateWithTheNameOfRoot_checkedByNobody_identifiesNobody() throws Exception {
     start(TlsOptions.selfSigned());

@@ -40,7 +40,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Admission control of a whole member, as its clients see it.
+/// Tests a member's admission control from the client's point of view.
 class ClientAdmissionIT {
   private static final PutRequest LARGE_PUT =
       PutRequest.newBuilder()

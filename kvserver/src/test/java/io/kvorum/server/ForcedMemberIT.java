@@ -45,8 +45,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// A member of three whose log ends with entries of which it has not heard that they are committed,
-/// forced to go on alone (decision 12).
+/// Tests forcing a new cluster from one of three members whose log ends with entries that it does
+/// not know to be committed (decision 12).
 class ForcedMemberIT {
   private static final ByteString KEY = ByteString.copyFromUtf8("acknowledged elsewhere");
   private static final MemberId LEADER = new MemberId(0x5ead);
@@ -103,8 +103,8 @@ class ForcedMemberIT {
     }
   }
 
-  /// Appends a put and the addition of a member, both in term 2. This member only knows that the
-  /// entry before them is committed, which founded the cluster.
+  /// Appends a put and a member add, both in term 2. The member's commit index covers only the
+  /// bootstrap entry before them.
   private void writeUncommittedTail() throws Exception {
     LogCommand.Builder put =
         LogCommand.newBuilder().setPut(PutRequest.newBuilder().setKey(KEY).setValue(KEY));
@@ -133,8 +133,8 @@ class ForcedMemberIT {
     open(config(), files -> files.recovery().log().append(List.of(command)));
   }
 
-  /// Starts the member, checks that it has applied the put from [#writeUncommittedTail], and
-  /// returns the ids of the cluster's members.
+  /// Starts the member, checks that it applied the put from [#writeUncommittedTail], and returns
+  /// the cluster's member IDs.
   private List<Long> membersServedBy(MemberConfig config) throws Exception {
     List<Integer> halts = new ArrayList<>();
     ManagedChannel channel =
@@ -185,7 +185,7 @@ class ForcedMemberIT {
 
     assertThat(membersServedBy(forced())).isEqualTo(self);
     assertThat(membersServedBy(forced())).as("forced again").isEqualTo(self);
-    assertThat(membersServedBy(config())).as("started as usual").isEqualTo(self);
+    assertThat(membersServedBy(config())).as("started normally").isEqualTo(self);
   }
 
   @Test

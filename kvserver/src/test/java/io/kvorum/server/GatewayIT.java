@@ -31,7 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/// The client API in JSON on a real member (spec/api.md §6).
+/// Tests the JSON client API on a real member (spec/api.md §6).
 class GatewayIT {
   private static final ByteString LARGE = ByteString.copyFrom(new byte[500_000]);
 
@@ -123,7 +123,7 @@ class GatewayIT {
         .isEqualTo("{\"code\":3,\"message\":\"invalid grpc-timeout: soon\"}");
   }
 
-  /// An error after the first answer is the last line.
+  /// An error after the first response is sent as the last line.
   @Test
   void keepAlives_sentInOneBody_areAnsweredInLines() throws Exception {
     assertThat(member.post("/v3/lease/keepalive", "{\"ID\":7}\n{\"ID\":\"8\"}").body().lines())
@@ -150,8 +150,7 @@ class GatewayIT {
     assertThat(answer.getKvsCount()).isEqualTo(50);
   }
 
-  /// Watches all keys that begin with `a`, from the first revision. Returns the lines after the one
-  /// that confirms it.
+  /// Watches the prefix `a` from the first revision. Returns the lines after the created response.
   private static BufferedReader watch(Socket socket) throws IOException {
     String create =
         "{\"create_request\":{\"key\":\"YQ==\",\"range_end\":\"Yg==\",\"start_revision\":2}}";
@@ -164,7 +163,7 @@ class GatewayIT {
     BufferedReader lines =
         new BufferedReader(new InputStreamReader(socket.getInputStream(), ISO_8859_1));
     while (!Objects.requireNonNull(lines.readLine()).contains("\"created\":true")) {
-      // the head of the answer
+      // skip the response headers
     }
     return lines;
   }
@@ -177,7 +176,7 @@ class GatewayIT {
         .toList();
   }
 
-  /// The events wait in the store, and not in memory.
+  /// Unread events stay in the store instead of being buffered in memory.
   @Test
   void watcher_readsNothingForAWhile_costsNoMemoryAndGetsAllEvents() throws Exception {
     int events = 50;
@@ -199,7 +198,7 @@ class GatewayIT {
     }
   }
 
-  /// The member never has all events of such a revision in memory (decision 20).
+  /// The member never holds all events of such a revision in memory (decision 20).
   @Test
   void watcher_ofALargeRevision_getsItsEventsInOneLine() throws Exception {
     TxnRequest.Builder txn = TxnRequest.newBuilder();

@@ -38,7 +38,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Members answer gRPC's health service as etcd does (spec/operations.md §2.1).
+/// Members implement the gRPC health service as etcd does (spec/operations.md §2.1).
 class GrpcHealthIT {
   private static final ByteString KEY = ByteString.copyFromUtf8("key");
   private static final HealthCheckRequest SERVER = HealthCheckRequest.getDefaultInstance();
@@ -70,7 +70,7 @@ class GrpcHealthIT {
     return channel;
   }
 
-  /// Opens a watch that needs a leader, and returns how it ends.
+  /// Opens a watch that requires a leader and returns its final status.
   private static CompletableFuture<Status> watchWithLeader(ManagedChannel channel) {
     Metadata headers = new Metadata();
     headers.put(HAS_LEADER, "true");
@@ -149,8 +149,7 @@ class GrpcHealthIT {
     }
   }
 
-  /// A learner serves few requests, so clients that check the health of members should choose
-  /// another one.
+  /// A learner serves few request types, so health-checking clients should pick another member.
   @Test
   void learner_doesNotTell() throws Exception {
     try (KvorumServer _ = one.start(List.of(one))) {

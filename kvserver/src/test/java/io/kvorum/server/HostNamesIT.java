@@ -32,7 +32,7 @@ class HostNamesIT {
     HostsFileJvm.run(TlsCluster.class, directory);
   }
 
-  /// Grows a cluster to two members, which takes an HTTP request, Raft messages and a snapshot.
+  /// Grows a cluster to two members, which exercises an HTTP request, Raft messages and a snapshot.
   static final class TlsCluster implements HostsFileJvm.Scenario {
     @Override
     public void run(Path directory) throws Exception {

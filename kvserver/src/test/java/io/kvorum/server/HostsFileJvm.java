@@ -6,15 +6,15 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 
-/// Runs a scenario in a JVM that resolves host names from a file of the test. A JVM chooses its
-/// resolver and its DNS cache policy only once, so the test's own JVM cannot be used.
+/// Runs a scenario in a JVM that resolves host names from a test-provided hosts file. A JVM picks
+/// its resolver and DNS cache policy only once, so the test's own JVM cannot be used.
 final class HostsFileJvm {
   private static final long TIMEOUT_SECONDS = 240;
   private static final String FORK_NUMBER = "surefire.forkNumber";
 
   private HostsFileJvm() {}
 
-  /// Fails by throwing. It need not stop what it has started.
+  /// Fails by throwing. Does not need to clean up.
   interface Scenario {
     void run(Path directory) throws Exception;
   }

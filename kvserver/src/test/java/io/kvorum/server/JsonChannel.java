@@ -27,8 +27,8 @@ import java.util.concurrent.Executor;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
-/// Makes gRPC calls in JSON, through the gateway of a member: a POST for each call with one request
-/// and one response, and a WebSocket for each of the others. Stubs do not notice the difference.
+/// A channel that sends gRPC calls as JSON through a member's gateway: a POST for unary calls and a
+/// WebSocket for streaming calls. Transparent to stubs.
 final class JsonChannel extends Channel implements AutoCloseable {
   private final HttpClient client;
   private final String address;
@@ -98,7 +98,7 @@ final class JsonChannel extends Channel implements AutoCloseable {
       }
     }
 
-    /// What a client knows of an answer that is not in JSON.
+    /// Returns the status a client reports for a non-JSON response.
     private static Status unknown(HttpResponse<?> answer) {
       return Status.UNKNOWN.withDescription("HTTP " + answer.statusCode());
     }
@@ -185,7 +185,7 @@ final class JsonChannel extends Channel implements AutoCloseable {
     }
 
     @Override
-    public void request(int messages) {} // all responses are welcome
+    public void request(int messages) {} // no flow control
 
     @Override
     public void cancel(@Nullable String message, @Nullable Throwable cause) {

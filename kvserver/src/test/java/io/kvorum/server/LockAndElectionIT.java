@@ -58,8 +58,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// The services `Lock` and `Election` of a real member (spec/api.md §3.8). The leases 1 to 4 belong
-/// to four clients.
+/// Tests the `Lock` and `Election` services on a real member (spec/api.md §3.8). Leases 1 to 4
+/// belong to four clients.
 class LockAndElectionIT {
   private static final Duration PATIENCE = Duration.ofSeconds(60);
   private static final ByteString NAME = ByteString.copyFromUtf8("shared");
@@ -177,7 +177,7 @@ class LockAndElectionIT {
     awaitKeys(kv, "shared/1");
   }
 
-  /// Makes a call that ends when the context is cancelled.
+  /// Makes a call that is canceled with the context.
   @Test
   void callCancelled_whileItsKeyIsBeingWritten_stillDeletesIt() throws Exception {
     var _ = locks.lock(lock(1));
@@ -199,7 +199,7 @@ class LockAndElectionIT {
     return call;
   }
 
-  /// Only what is watched can tell: neither the predecessor nor the client does anything.
+  /// Only the watch can detect this: neither the predecessor nor the client does anything.
   @Test
   void leaseRevoked_whileItsCallWaits_endsTheCallAtOnce() throws Exception {
     var _ = locks.lock(lock(1));
@@ -288,7 +288,7 @@ class LockAndElectionIT {
     return ((LeaderResponse) next).getKv().getValue().toStringUtf8();
   }
 
-  /// The connection to the first call breaks, and its member learns that late.
+  /// The first call's connection breaks, and its member notices late.
   @Test
   void callCancelled_whenAnotherWithTheSameLeaseHasCome_leavesTheKeyToIt() throws Exception {
     LockResponse held = locks.lock(lock(1));
@@ -301,7 +301,7 @@ class LockAndElectionIT {
 
     early.cancel(null);
     last.cancel(null);
-    awaitKeys(kv, "shared/1", "shared/2"); // both calls have ended
+    awaitKeys(kv, "shared/1", "shared/2"); // both calls have completed
     var _ = locks.unlock(unlock(held));
 
     assertThat(result(late).getKey().toStringUtf8()).isEqualTo("shared/2");
@@ -316,7 +316,7 @@ class LockAndElectionIT {
     }
   }
 
-  /// The call has shown the token while that was valid.
+  /// The token was valid when the call presented it.
   @Test
   void tokenEnds_whileItsCallWaits_theCallStillGetsTheLock() throws Exception {
     AuthBlockingStub root = withUsers();
@@ -335,7 +335,7 @@ class LockAndElectionIT {
     assertThat(result(waiting).getKey().toStringUtf8()).isEqualTo("shared/2");
   }
 
-  /// Otherwise nobody could get the lock as long as the lease lives.
+  /// Otherwise the lock would be unavailable until the lease expires.
   @Test
   void rightTaken_whileItsCallWaits_theCallFailsAndItsKeyIsDeleted() throws Exception {
     AuthBlockingStub root = withUsers();
@@ -355,7 +355,7 @@ class LockAndElectionIT {
     awaitKeys(as("root", kv));
   }
 
-  /// Alice may use the lock.
+  /// Enables auth and lets Alice use the lock.
   private AuthBlockingStub withUsers() {
     AuthBlockingStub auth = AuthGrpc.newBlockingStub(member.channel());
     for (String name : List.of("root", "alice")) {
@@ -400,7 +400,7 @@ class LockAndElectionIT {
     return headers;
   }
 
-  /// Collects the answers of a call, and its end if it fails.
+  /// Collects a call's responses and its error, if any.
   private record Answers<A>(Collection<Object> arrived) implements StreamObserver<A> {
     @Override
     public void onNext(A answer) {

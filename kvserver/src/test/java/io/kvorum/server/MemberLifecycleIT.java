@@ -22,13 +22,13 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Members start and stop inside a process that goes on. Whatever fails, they must not leave any
-/// thread, file, lock or socket behind.
+/// Starts and stops members inside a long-lived process. No failure may leak a thread, file, lock
+/// or socket.
 class MemberLifecycleIT {
   private static final Duration PATIENCE = Duration.ofSeconds(60);
 
-  /// Threads that Netty, gRPC and the JDK keep for the whole process. The JDK has more in other
-  /// thread groups.
+  /// Process-wide threads owned by Netty, gRPC and the JDK. The JDK has more in other thread
+  /// groups.
   private static final List<String> OF_THE_PROCESS =
       List.of("globalEventExecutor", "grpc-", "ForkJoinPool", "CompletableFuture");
 
@@ -54,7 +54,7 @@ class MemberLifecycleIT {
     return Member.start(member.config(List.of(member)), lifetime);
   }
 
-  /// The threads of the process, and the number of event loops that have native handles.
+  /// The process's threads and the number of event loops with native handles.
   private record Holdings(Set<Thread> threads, long eventLoops) {
     static Holdings now() throws IOException {
       return new Holdings(
@@ -70,7 +70,7 @@ class MemberLifecycleIT {
         .collect(Collectors.toSet());
   }
 
-  /// The files and other targets of all file descriptors of the process.
+  /// Returns the targets of all open file descriptors.
   private static List<String> openFiles() throws IOException {
     List<String> open = new ArrayList<>();
     try (Stream<Path> descriptors = Files.list(Path.of("/proc/self/fd"))) {
@@ -91,20 +91,20 @@ class MemberLifecycleIT {
   private static void assertThreadsHaveEndedSince(Set<Thread> before) throws InterruptedException {
     for (Thread thread : liveThreads()) {
       if (!before.contains(thread)) {
-        assertThat(thread.join(PATIENCE)).as("%s ends", thread).isTrue();
+        assertThat(thread.join(PATIENCE)).as("%s exits", thread).isTrue();
       }
     }
   }
 
   private enum Fault {
     NONE,
-    /// The start fails right after this part was added.
+    /// Startup fails right after this component is registered.
     START,
-    /// The part is closed, but then throws an exception.
+    /// The component closes and then throws.
     CLOSE
   }
 
-  /// Has a fault at one of the parts, counted from 1.
+  /// Injects a fault at the given component, counting from 1.
   private final class FaultyLifetime extends Lifetime {
     private final Fault fault;
     private final int faulty;
@@ -134,7 +134,7 @@ class MemberLifecycleIT {
     }
   }
 
-  /// Starts and stops a member without a fault, and returns how many parts it has.
+  /// Starts and stops a member without faults and returns its number of components.
   private int countParts() throws StartFailure {
     FaultyLifetime lifetime = new FaultyLifetime(Fault.NONE, 0);
     start(lifetime).close();
@@ -191,7 +191,7 @@ class MemberLifecycleIT {
     }
   }
 
-  /// A process that embeds a member may stop waiting for the other members.
+  /// An embedding process can give up waiting for the other members.
   @Test
   void otherMemberIsAbsent_startIsInterrupted_leavesNothing() throws Exception {
     EmbeddedMember joining = EmbeddedMember.in(directory, "joining");
@@ -207,8 +207,7 @@ class MemberLifecycleIT {
                       failure.complete(
                           catchThrowable(() -> joining.start(List.of(joining, absent)))));
       while (asksOverHttp(dialled)) {
-        // First it asks over HTTP whether the cluster knows it already. Then it sends messages of
-        // Raft.
+        // It first asks over HTTP whether the cluster already knows it, then sends Raft messages.
       }
       starter.interrupt();
 

@@ -42,12 +42,12 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// The metrics that a member shows at `/metrics` while clients use it.
+/// Tests the metrics that a member exposes at `/metrics` under client traffic.
 class MemberMetricsIT {
   private static final ByteString KEY = ByteString.copyFromUtf8("k");
 
-  /// Counters that may stay the same here. The member is healthy and alone, it never syncs files,
-  /// and nobody defragments it or backs it up.
+  /// Counters that need not change here: the member is healthy and standalone, never fsyncs, and is
+  /// not defragmented or backed up.
   private static final Set<String> MAY_STAY_THE_SAME =
       Set.of(
           "etcd_debugging_server_lease_expired_total",
@@ -65,7 +65,7 @@ class MemberMetricsIT {
           "kvorum_client_evictions_total",
           "kvorum_client_rejections_total");
 
-  /// Metrics that only rise, although their type is gauge, as in etcd.
+  /// Metrics that are monotonic but typed as gauges, as in etcd.
   private static final Set<String> RISING_GAUGES =
       Set.of(
           "etcd_debugging_mvcc_compact_revision",
@@ -117,8 +117,8 @@ class MemberMetricsIT {
             "etcd_server_feature_enabled{name=\"FastLeaseKeepAlive\",stage=\"BETA\"} 1");
   }
 
-  /// Returns the types of the metrics in spec/operations.md §3.1 and §3.2. Leaves out those about
-  /// other members, because this one is alone.
+  /// Returns the types of the metrics in spec/operations.md §3.1 and §3.2, except peer metrics,
+  /// because this member has no peers.
   private static Map<String, String> listed() throws IOException {
     String page = Files.readString(Path.of("..", "docs", "spec", "operations.md"));
     Map<String, String> types = new TreeMap<>();
@@ -159,7 +159,7 @@ class MemberMetricsIT {
     assertThat(unchanged).isSubsetOf(MAY_STAY_THE_SAME);
   }
 
-  /// Returns when all objects that had only weak references have been collected.
+  /// Blocks until all weakly reachable objects have been collected.
   private static void collectGarbage() {
     WeakReference<Object> garbage = new WeakReference<>(new Object());
     while (garbage.get() != null) {
@@ -167,7 +167,7 @@ class MemberMetricsIT {
     }
   }
 
-  /// Sends requests of every kind. Each of them has an effect.
+  /// Sends every kind of request, each with an effect.
   private void useEverything() throws Exception {
     Received<WatchResponse> watched = new Received<>();
     StreamObserver<WatchRequest> watch = WatchGrpc.newStub(channel).watch(watched);
@@ -235,7 +235,7 @@ class MemberMetricsIT {
   }
 
   /// @param samples values by name and labels
-  /// @param counters names of metrics that only rise, including the counts of histograms
+  /// @param counters the names of monotonic metrics, including histogram counts
   private record Scrape(Map<String, Double> samples, Set<String> counters) {
     double total(String counter) {
       return samples.entrySet().stream()

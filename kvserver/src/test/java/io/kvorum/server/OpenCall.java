@@ -12,8 +12,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 
-/// A call of any kind, whose requests are sent and whose responses are taken one by one. Closing it
-/// cancels the call.
+/// A call of any type, driven one message at a time. Closing it cancels the call.
 final class OpenCall<Q, A> extends ClientCall.Listener<A> implements AutoCloseable {
   private final ClientCall<Q, A> call;
   private final boolean sendsOneMessage;
@@ -21,12 +20,12 @@ final class OpenCall<Q, A> extends ClientCall.Listener<A> implements AutoCloseab
   private volatile Status end = Status.OK;
 
   OpenCall(Channel channel, MethodDescriptor<Q, A> method, Metadata headers) {
-    Metadata own = new Metadata(); // the call changes it
+    Metadata own = new Metadata(); // the call mutates it
     own.merge(headers);
     sendsOneMessage = method.getType().clientSendsOneMessage();
     call = channel.newCall(method, CallOptions.DEFAULT);
     call.start(this, own);
-    call.request(Integer.MAX_VALUE); // all responses there will be
+    call.request(Integer.MAX_VALUE); // no flow control
   }
 
   void send(Q request) {
@@ -36,12 +35,12 @@ final class OpenCall<Q, A> extends ClientCall.Listener<A> implements AutoCloseab
     }
   }
 
-  /// Waits for the next response. Returns nothing if the server has ended the call instead.
+  /// Waits for the next response. Returns empty if the server closed the call instead.
   Optional<A> next() throws InterruptedException {
     return Objects.requireNonNull(responses.poll(60, TimeUnit.SECONDS), "no answer");
   }
 
-  /// Why the server has ended the call.
+  /// Returns the status with which the server closed the call.
   Status end() {
     return end;
   }

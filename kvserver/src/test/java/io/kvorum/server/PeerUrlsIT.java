@@ -24,7 +24,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Clusters whose members have encrypted peer URLs, or such at which nobody can connect to them.
+/// Tests clusters whose peer URLs use TLS or are unreachable.
 class PeerUrlsIT {
   @TempDir private Path directory;
   private final Map<EmbeddedMember, KvorumServer> running = new HashMap<>();
@@ -51,7 +51,7 @@ class PeerUrlsIT {
     running.put(member, builder.start());
   }
 
-  /// Starts members that need each other to become ready.
+  /// Starts members that depend on each other to become ready.
   private void startTogether(Map<EmbeddedMember, KvorumServerBuilder> builders) throws Exception {
     try (ExecutorService starters = Executors.newCachedThreadPool()) {
       Map<EmbeddedMember, Future<KvorumServer>> starting = new HashMap<>();
@@ -198,7 +198,7 @@ class PeerUrlsIT {
     }
   }
 
-  /// The members are restarted and their URLs are changed one after the other.
+  /// Restarts the members and changes their URLs one at a time.
   @Test
   void runningCluster_isSwitchedToEncryptedUrls() throws Exception {
     List<EmbeddedMember> both = List.of(first, second);

@@ -7,8 +7,8 @@ import java.net.ServerSocket;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/// Ports for members that run in the process of a test. The system does not assign them to outgoing
-/// connections, and each of the processes that run tests at the same time has its own.
+/// Allocates ports for in-process members. The ports are outside the ephemeral range, and each
+/// concurrent test process has its own block.
 public final class Ports {
   private static final int COUNT = 2_000;
   private static final int FIRST = 4_000 + COUNT * Integer.getInteger("surefire.forkNumber", 0);
@@ -17,14 +17,14 @@ public final class Ports {
 
   private Ports() {}
 
-  /// Returns a port on which nobody listens.
+  /// Returns an unused port.
   public static int free() throws IOException {
     while (true) {
       int port = FIRST + next.getAndIncrement() % COUNT;
       try (ServerSocket _ = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
         return port;
       } catch (BindException _) {
-        // somebody listens there
+        // the port is in use
       }
     }
   }

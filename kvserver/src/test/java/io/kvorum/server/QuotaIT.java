@@ -17,7 +17,7 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// What clients and operators see when a member has used up its quota (decision 22).
+/// Tests what clients and operators see when a member exceeds its quota (decision 22).
 class QuotaIT {
   private static final long QUOTA_BYTES = 4 << 20;
   private static final int VALUE_BYTES = 40_000;
@@ -50,7 +50,7 @@ class QuotaIT {
     }
   }
 
-  /// Puts the same key until a put is refused. Returns the number of puts before that.
+  /// Puts the same key until a put is rejected, and returns the number of successful puts.
   private static int putUntilRefused(KVBlockingStub kv) {
     PutRequest put =
         PutRequest.newBuilder()

@@ -39,8 +39,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// Streams whose credentials stop being valid end with `UNAVAILABLE`, the status after which etcd's
-/// clients authenticate again and resume (spec/api.md §3.7).
+/// A stream whose credentials become invalid is closed with `UNAVAILABLE`, which makes etcd clients
+/// reauthenticate and resume (spec/api.md §3.7).
 class ReauthenticationIT {
   private static final ByteString KEY = ByteString.copyFromUtf8("election/1");
   private static final String NO_USER = "etcdserver: user name is empty";

@@ -33,7 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/// A member that its peers reject says why, and what to do about it.
+/// A member rejected by its peers must report the cause and how to fix it.
 class RejectedMemberIT {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
 

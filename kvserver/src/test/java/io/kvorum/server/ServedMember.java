@@ -17,7 +17,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.function.UnaryOperator;
 
-/// A running [EmbeddedMember], the only one of its cluster, with connections for clients.
+/// A running single-member cluster ([EmbeddedMember]) with client connections.
 final class ServedMember implements AutoCloseable {
   private final EmbeddedMember place;
   private final KvorumServer member;
@@ -43,7 +43,7 @@ final class ServedMember implements AutoCloseable {
     return channel;
   }
 
-  /// The address `127.0.0.1:port` for clients.
+  /// Returns the client address, `127.0.0.1:port`.
   String endpoint() {
     return "127.0.0.1:" + place.clientPort();
   }
@@ -68,14 +68,14 @@ final class ServedMember implements AutoCloseable {
     return http.send(request.build(), HttpResponse.BodyHandlers.ofString());
   }
 
-  /// Returns the body of the answer, whatever its status.
+  /// Returns the response body, regardless of status.
   String get(String path) throws IOException, InterruptedException {
     return send(request(path)).body();
   }
 
-  /// Sends JSON.
+  /// Posts JSON.
   ///
-  /// @param headers names and values in turns
+  /// @param headers alternating names and values
   HttpResponse<String> post(String path, String json, String... headers)
       throws IOException, InterruptedException {
     HttpRequest.Builder request = request(path).POST(HttpRequest.BodyPublishers.ofString(json));

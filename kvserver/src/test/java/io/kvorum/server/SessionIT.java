@@ -26,7 +26,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Locks and elections of the Java client at a real member.
+/// Tests the Java client's locks and elections against a real member.
 class SessionIT {
   private static final Duration PATIENCE = Duration.ofSeconds(60);
   private static final Duration TTL = Duration.ofMinutes(10);
@@ -58,7 +58,7 @@ class SessionIT {
     return future.join();
   }
 
-  /// Enters the queue, and returns when the key is there.
+  /// Joins the queue and waits until the key exists.
   private CompletableFuture<Hold> queued(Session session) throws InterruptedException {
     long before = waiting();
     CompletableFuture<Hold> turn = session.lock("shared");
@@ -113,7 +113,7 @@ class SessionIT {
     assertThat(sameSession).isNotDone();
   }
 
-  /// The one that waits behind it must not wait for it any more, and not get the lock either.
+  /// The waiter behind it must stop waiting on it, but must not acquire the lock.
   @Test
   void placeGivenUp_betweenTwoOthers_changesNothingForThem() throws Exception {
     Hold first = result(one.lock("shared"));
@@ -204,7 +204,7 @@ class SessionIT {
     assertThat(heard).isEqualTo(expected);
   }
 
-  /// The observer has asked before there was anything to tell.
+  /// The observer subscribes before there is a leader.
   @Test
   void observer_waitingForALeader_hearsOfIt() throws Exception {
     Observation observation = new Observation(client, "shared");
@@ -216,7 +216,7 @@ class SessionIT {
     assertThat(result(next).getKvs(0).getCreateRevision()).isEqualTo(office.token());
   }
 
-  /// Other programs may use the keys of a queue as well.
+  /// Other clients can also write keys in the queue.
   @Test
   void keyThatAnotherProgramHasCreated_isRespected() throws Exception {
     var _ = client.kv().put("shared/somebody", "").join();

@@ -17,7 +17,7 @@ import javax.net.SocketFactory;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// An `http` and an `https` client URL with the same address.
+/// Tests an `http` and an `https` client URL on the same address.
 class SharedClientPortIT {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
 

@@ -29,8 +29,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
-/// Starting next to peers that accept connections and never respond, like a TCP proxy whose backend
-/// is not up yet.
+/// Tests startup with peers that accept connections but never respond, like a TCP proxy whose
+/// backend is not up yet.
 class SilentPeerIT {
   @TempDir private Path directory;
 

@@ -6,20 +6,20 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.PriorityQueue;
 
-/// A heap of times at which something must be done for a lease. It is cheap to postpone a time.
+/// A min-heap of per-lease timers, optimized for postponement.
 ///
-/// Postponing only changes the slot. The heap keeps the earlier time. When that time comes, the
-/// slot is queued again with its new time. So a lease that is renewed a thousand times costs one
-/// heap operation per TTL, and not a thousand.
+/// Postponing a timer only updates its slot and leaves the heap entry in place. When that entry
+/// comes due, the slot is requeued with its new time. A lease therefore costs one heap operation
+/// per TTL, no matter how often it is renewed.
 ///
-/// Only a time that is earlier than the queued one needs a new entry. The old entry stays, and is
-/// recognized by its time when it comes up. Entries that are out of date are removed when they
-/// outnumber the others, so the heap is at most about twice as large as the number of due slots.
+/// Only moving a timer earlier adds an entry. The old entry becomes stale and is skipped when it
+/// reaches the top. Stale entries are purged once they outnumber live ones, so the heap is at most
+/// about twice the number of scheduled slots.
 final class DueTimes {
-  /// The time of a slot that is never due.
+  /// The due time of an unscheduled slot.
   static final long NEVER = Long.MAX_VALUE;
 
-  /// A smaller heap is not worth cleaning.
+  /// Smaller heaps are not worth purging.
   private static final int SWEEP_THRESHOLD_ENTRIES = 64;
 
   private final PriorityQueue<Entry> heap =
@@ -27,7 +27,7 @@ final class DueTimes {
           Comparator.comparingLong(Entry::atNanos).thenComparing(entry -> entry.slot().lease.id()));
   private int dueSlots;
 
-  /// The time at which one thing must be done for one lease.
+  /// One timer of one lease.
   static final class Slot {
     final RunningLease lease;
     private long dueNanos = NEVER;
@@ -44,7 +44,7 @@ final class DueTimes {
     }
   }
 
-  /// Makes the slot due at `atNanos` instead of its earlier time.
+  /// Schedules the slot for `atNanos`, replacing any previous time.
   void schedule(Slot slot, long atNanos) {
     if (atNanos == NEVER) {
       cancel(slot);
@@ -60,7 +60,7 @@ final class DueTimes {
     }
   }
 
-  /// Makes the slot never due.
+  /// Unschedules the slot.
   void cancel(Slot slot) {
     if (slot.dueNanos != NEVER) {
       slot.dueNanos = NEVER;
@@ -70,7 +70,7 @@ final class DueTimes {
     }
   }
 
-  /// Takes up to `max` leases that are due, the earliest first. Their slots are then never due.
+  /// Removes and returns up to `max` due leases, earliest first. Their slots become unscheduled.
   List<RunningLease> take(long nowNanos, int max) {
     List<RunningLease> taken = new ArrayList<>();
     while (taken.size() < max && !heap.isEmpty() && heap.element().atNanos() <= nowNanos) {
@@ -91,7 +91,7 @@ final class DueTimes {
     return taken;
   }
 
-  /// The number of entries in the heap, including those that are out of date.
+  /// Returns the number of heap entries, including stale ones.
   int heapEntries() {
     return heap.size();
   }

@@ -1,13 +1,13 @@
 package io.kvorum.lease;
 
-/// A granted lease, as all members know it.
+/// The replicated state of a granted lease.
 ///
 /// @param ttlSeconds the granted TTL
-/// @param remainingMillis the remaining TTL that the log has, or else the full TTL; a new leader
-///   starts from it
+/// @param remainingMillis the checkpointed remaining TTL, or the full TTL if there is no
+///   checkpoint; a new leader resumes from this value
 public record Lease(LeaseId id, long ttlSeconds, LeaseGeneration generation, long remainingMillis) {
-  /// The longest TTL that a client may ask for (etcd API: Lease.LeaseGrant). In nanoseconds it
-  /// still fits into a `long`.
+  /// The maximum TTL that a client can request (etcd API: Lease.LeaseGrant). It still fits in a
+  /// `long` when converted to nanoseconds.
   public static final long MAX_TTL_SECONDS = 9_000_000_000L;
 
   public Lease {
@@ -25,19 +25,18 @@ public record Lease(LeaseId id, long ttlSeconds, LeaseGeneration generation, lon
     return new Lease(id, ttlSeconds, generation, fullMillis(ttlSeconds));
   }
 
-  /// Whether the log has a remaining TTL that is shorter than the granted one.
+  /// Returns whether the checkpointed TTL is shorter than the granted one.
   public boolean hasReducedTtl() {
     return remainingMillis < fullMillis(ttlSeconds);
   }
 
-  /// Returns this lease with another remaining TTL, which is at least 1 ms and at most the full
-  /// TTL.
+  /// Returns a copy with the given remaining TTL, clamped between 1 ms and the full TTL.
   Lease withRemaining(long millis) {
     long noted = Math.clamp(millis, 1, fullMillis(ttlSeconds));
     return new Lease(id, ttlSeconds, generation, noted);
   }
 
-  /// Returns this lease with its full TTL.
+  /// Returns a copy with the full TTL.
   Lease withFullTtl() {
     return granted(id, ttlSeconds, generation);
   }

@@ -7,25 +7,24 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 
-/// The deadlines of all leases, which only the leader knows.
+/// Tracks lease deadlines on the leader.
 ///
-/// It exists from the moment when a leader has applied the first entry of its term until the end of
-/// its leadership. Renewals do not go through the log, so other members do not know the deadlines.
-/// When the leader changes, the new one gives every lease its full TTL again, or the remaining TTL
-/// that the log has.
+/// An instance exists from when the leader applies the first entry of its term until it steps down.
+/// Renewals bypass the log, so other members do not know the deadlines. A new leader resets each
+/// lease to its checkpointed remaining TTL, or to its full TTL if it has no checkpoint.
 ///
-/// **Remaining TTLs.** The leader writes the remaining TTL of a lease to the log while nobody seems
-/// to renew it. This is done every tenth of the TTL for leases that were granted by this leader and
-/// never renewed, and for those that already have a remaining TTL in the log. For all others it
-/// starts when half of the TTL has passed without a renewal. A renewal must first clear the
-/// remaining TTL in the log, which costs one entry. So a lease always lives as long as its last
-/// answered renewal promised. A lease that nobody renews gets at most one interval and the
-/// promotion grace more when the leader changes.
+/// **Checkpoints.** The leader checkpoints a lease's remaining TTL to the log while the lease
+/// appears abandoned. It does so every tenth of the TTL for leases that it granted and that were
+/// never renewed, and for leases that already have a checkpoint. For all others, checkpointing
+/// starts after half the TTL passes without a renewal. A renewal must first clear the checkpoint,
+/// which costs one log entry, so a lease always lives as long as its last acknowledged renewal
+/// promised. On a leader change, an abandoned lease gains at most one checkpoint interval plus the
+/// promotion grace period.
 ///
-/// Times are nanoseconds since the member started. A renewal costs one hash lookup. Taking expired
-/// leases costs O(log n) for each. A promotion sorts all leases.
+/// Times are in nanoseconds since the member started. A renewal costs one hash lookup, each expiry
+/// O(log n), and a promotion a sort of all leases.
 ///
-/// Owned by the thread `apply`.
+/// Confined to the apply thread.
 public final class LeaseDeadlines {
   private static final long NANOS_PER_SECOND = 1_000_000_000L;
   private static final long NANOS_PER_MILLI = 1_000_000L;
@@ -43,9 +42,9 @@ public final class LeaseDeadlines {
     this.limits = limits;
   }
 
-  /// Starts the deadlines of all leases. Each lease gets the remaining TTL that the log has, or
-  /// else its full TTL, plus the promotion grace. When more leases than allowed would expire within
-  /// a second, the others expire later.
+  /// Initializes the deadlines on promotion to leader. Each lease gets its checkpointed or full
+  /// TTL, plus the promotion grace period. Deadlines are spread out as needed to respect the expiry
+  /// rate limit.
   public static LeaseDeadlines promoted(Leases leases, LeaseLimits limits, long nowNanos) {
     LeaseDeadlines deadlines = new LeaseDeadlines(limits);
     long base = later(nowNanos, limits.promotionGrace().toNanos());
@@ -69,14 +68,14 @@ public final class LeaseDeadlines {
     return deadlines;
   }
 
-  /// Starts the deadline of a lease that was just granted.
+  /// Starts tracking a newly granted lease.
   public void granted(Lease lease, long nowNanos) {
     RunningLease started = new RunningLease(lease, later(nowNanos, fullNanos(lease)));
     add(started);
     ttlWrites.schedule(started.ttlWrite, later(nowNanos, interval(started)));
   }
 
-  /// Removes the deadline of a lease that is revoked.
+  /// Stops tracking a revoked lease.
   public void revoked(LeaseId id) {
     RunningLease lease = running.remove(id);
     if (lease != null) {
@@ -85,8 +84,8 @@ public final class LeaseDeadlines {
     }
   }
 
-  /// Renews a lease for its full TTL, unless it has expired. The result says what must happen
-  /// before the client gets its answer.
+  /// Renews a lease for its full TTL, unless it has expired. The result indicates what must happen
+  /// before the renewal is acknowledged.
   public Renewal renew(LeaseId id, long nowNanos) {
     RunningLease lease = running.get(id);
     if (lease == null) {
@@ -108,8 +107,8 @@ public final class LeaseDeadlines {
     };
   }
 
-  /// Takes up to `max` leases that have expired, the earliest first. A lease that is not revoked
-  /// within the retry time is taken again.
+  /// Returns up to `max` expired leases, earliest first. A lease that is not revoked within the
+  /// retry interval is returned again.
   public List<Lease> takeExpired(long nowNanos, int max) {
     List<Lease> expired = new ArrayList<>();
     for (RunningLease lease : expiries.take(nowNanos, max)) {
@@ -119,8 +118,8 @@ public final class LeaseDeadlines {
     return expired;
   }
 
-  /// Takes the remaining TTLs of up to `max` leases, to be proposed now. From now on a renewal of
-  /// these leases must clear them first, even if the proposal fails.
+  /// Returns up to `max` checkpoints to propose. Any later renewal of these leases must clear the
+  /// checkpoint first, even if the proposal fails.
   public List<RemainingTtl> takeRemainingTtls(long nowNanos, int max) {
     List<RemainingTtl> due = new ArrayList<>();
     for (RunningLease lease : ttlWrites.take(nowNanos, max)) {
@@ -135,7 +134,7 @@ public final class LeaseDeadlines {
     return due;
   }
 
-  /// Replaces a lease after its remaining TTL in the log has changed.
+  /// Updates a lease whose checkpoint has changed.
   public void remainingTtlChanged(Lease changed) {
     RunningLease lease = running.get(changed.id());
     if (lease != null) {
@@ -143,20 +142,20 @@ public final class LeaseDeadlines {
     }
   }
 
-  /// Called when a clear was applied. Renewals of this lease are then answered at once again, but
-  /// only if one was waiting for this clear. Otherwise the clear came late, and the log may have
-  /// another remaining TTL behind it.
+  /// Called when a checkpoint clear has been applied. If a renewal was waiting for it, renewals are
+  /// acknowledged immediately again. Otherwise the clear is stale, and a newer checkpoint may
+  /// follow it in the log.
   public void cleared(LeaseId id) {
     endClearing(id, RunningLease.StoredTtl.FULL);
   }
 
-  /// Called when the clear of a renewal failed or its outcome is unknown. The next renewal proposes
-  /// another one.
+  /// Called when a checkpoint clear failed or its outcome is unknown. The next renewal proposes
+  /// another.
   public void clearFailed(LeaseId id) {
     endClearing(id, RunningLease.StoredTtl.REMAINING);
   }
 
-  /// The remaining seconds of a lease, rounded down. 0 if it has expired.
+  /// Returns a lease's remaining TTL in seconds, rounded down, or 0 if it has expired.
   public OptionalLong remainingSeconds(LeaseId id, long nowNanos) {
     RunningLease lease = running.get(id);
     return lease == null
@@ -164,14 +163,14 @@ public final class LeaseDeadlines {
         : OptionalLong.of(lease.remainingNanos(nowNanos) / NANOS_PER_SECOND);
   }
 
-  /// The granted TTL of a lease.
+  /// Returns a lease's granted TTL.
   public OptionalLong grantedSeconds(LeaseId id) {
     RunningLease lease = running.get(id);
     return lease == null ? OptionalLong.empty() : OptionalLong.of(lease.lease.ttlSeconds());
   }
 
-  /// Returns all leases in no particular order. Sorting takes far longer than this copy, so the
-  /// caller does that on another thread.
+  /// Returns all leases, unordered. Sorting is far more expensive than this copy, so the caller
+  /// does it on another thread.
   public List<ListedLease> list() {
     return running.values().stream()
         .map(lease -> new ListedLease(lease.id(), lease.deadlineNanos))
@@ -194,7 +193,7 @@ public final class LeaseDeadlines {
     return limits.ttlIntervalNanos(lease.lease);
   }
 
-  /// How long a lease may go without a renewal before its remaining TTL is written to the log.
+  /// Returns how long a lease can go without a renewal before it is checkpointed.
   private long waitForRenewal(RunningLease lease) {
     return Math.max(fullNanos(lease.lease) / 2, interval(lease));
   }
@@ -203,7 +202,7 @@ public final class LeaseDeadlines {
     return lease.ttlSeconds() * NANOS_PER_SECOND;
   }
 
-  /// Returns the sum, or [DueTimes#NEVER] if it does not fit into a `long`.
+  /// Returns the sum, or [DueTimes#NEVER] on overflow.
   private static long later(long nanos, long plusNanos) {
     long sum = nanos + plusNanos;
     return sum < 0 ? DueTimes.NEVER : sum;

@@ -1,7 +1,6 @@
 package io.kvorum.lease;
 
-/// Distinguishes leases that had the same id one after the other.
+/// Distinguishes successive leases that reuse the same ID.
 ///
-/// @param grantIndex the log index of the grant; it is the same on all members, and no two grants
-///   share it
+/// @param grantIndex the log index of the grant, which is unique and identical on all members
 public record LeaseGeneration(long grantIndex) {}

@@ -2,18 +2,17 @@ package io.kvorum.lease;
 
 import java.time.Duration;
 
-/// Times and rates for the leases of a leader.
+/// Timing and rate limits for the leader's lease management.
 ///
-/// @param promotionGrace the time that every lease gets in addition when a new leader takes over:
-///   an election timeout, because clients could not renew during the election
-/// @param expiriesPerSecond how many leases may expire within one second after a promotion; the
-///   others expire later, so that their revocations do not flood the log
-/// @param expiryRetry how long the leader waits for the revocation of an expired lease before it
-///   proposes it again
-/// @param shortestTtlInterval the shortest time between two writes of a lease's remaining TTL to
-///   the log
-/// @param longestTtlInterval the longest time between two such writes, as long as nobody renews the
-///   lease
+/// @param promotionGrace the extra time that every lease gets when a new leader is elected: one
+///   election timeout, because clients could not renew during the election
+/// @param expiriesPerSecond the maximum expiry rate after a promotion; excess expiries are delayed
+///   so that their revocations do not flood the log
+/// @param expiryRetry how long the leader waits before proposing an expired lease's revocation
+///   again
+/// @param shortestTtlInterval the minimum interval between checkpoints of a lease's remaining TTL
+/// @param longestTtlInterval the maximum interval between checkpoints while the lease is not
+///   renewed
 public record LeaseLimits(
     Duration promotionGrace,
     int expiriesPerSecond,
@@ -35,15 +34,14 @@ public record LeaseLimits(
     }
   }
 
-  /// The defaults for members with these timeouts. 750 leases may expire per second. A remaining
-  /// TTL is written to the log every tenth of the TTL, but at least every 5 minutes and at most
-  /// every 2 seconds.
+  /// Returns the defaults for the given timeouts: 750 expiries per second, and a checkpoint every
+  /// tenth of the TTL, clamped between 2 seconds and 5 minutes.
   public static LeaseLimits of(Duration electionTimeout, Duration requestTimeout) {
     return new LeaseLimits(
         electionTimeout, 750, requestTimeout, Duration.ofSeconds(2), Duration.ofMinutes(5));
   }
 
-  /// The time between two writes of this lease's remaining TTL to the log.
+  /// Returns the checkpoint interval for a lease.
   long ttlIntervalNanos(Lease lease) {
     long tenth = lease.ttlSeconds() * (1_000_000_000L / 10);
     return Math.clamp(tenth, shortestTtlInterval.toNanos(), longestTtlInterval.toNanos());

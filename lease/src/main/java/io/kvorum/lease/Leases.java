@@ -6,24 +6,24 @@ import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/// All granted leases. Every member that has applied the same log has the same ones. Deadlines are
-/// not part of this state.
+/// The replicated table of granted leases. It is identical on all members that have applied the
+/// same log, and holds no deadlines.
 ///
-/// Owned by the thread `apply`.
+/// Confined to the `apply` thread.
 public final class Leases {
   private final NavigableMap<LeaseId, Lease> leases = new TreeMap<>();
 
-  /// Returns the lease with this id, if it is granted.
+  /// Returns the lease with the given ID, if it exists.
   public Optional<Lease> find(LeaseId id) {
     return Optional.ofNullable(leases.get(id));
   }
 
-  /// Whether a lease with this id is granted.
+  /// Returns whether a lease with the given ID exists.
   public boolean contains(LeaseId id) {
     return leases.containsKey(id);
   }
 
-  /// Adds a lease whose id must be free.
+  /// Adds a lease. Its ID must not be in use.
   public void grant(Lease lease) {
     Lease before = leases.putIfAbsent(lease.id(), lease);
     if (before != null) {
@@ -31,24 +31,24 @@ public final class Leases {
     }
   }
 
-  /// Removes a lease. Returns it, or nothing if it was not granted.
+  /// Removes a lease and returns it, or empty if it does not exist.
   public Optional<Lease> revoke(LeaseId id) {
     return Optional.ofNullable(leases.remove(id));
   }
 
-  /// Sets the remaining TTL of a lease. Returns the changed lease, or nothing if there is no such
-  /// lease of that generation or nothing has changed.
+  /// Sets the remaining TTL of a lease. Returns the updated lease, or empty if no lease with that
+  /// generation exists or the value is unchanged.
   public Optional<Lease> setRemainingTtl(
       LeaseId id, LeaseGeneration generation, long remainingMillis) {
     return sameLife(id, generation).flatMap(lease -> replace(lease.withRemaining(remainingMillis)));
   }
 
-  /// Gives a lease its full TTL again. Returns the same as [#setRemainingTtl].
+  /// Resets a lease to its full TTL. The result is as for [#setRemainingTtl].
   public Optional<Lease> clearRemainingTtl(LeaseId id, LeaseGeneration generation) {
     return sameLife(id, generation).flatMap(lease -> replace(lease.withFullTtl()));
   }
 
-  /// Returns all leases, ordered by id. The result is a view that is valid until the next change.
+  /// Returns a view of all leases, ordered by ID. It is valid until the next modification.
   public Collection<Lease> all() {
     return Collections.unmodifiableCollection(leases.values());
   }

@@ -1,8 +1,8 @@
 package io.kvorum.lease;
 
-/// A lease in the list of all leases, which is ordered by deadline and then by id.
+/// An entry in a lease listing, ordered by deadline and then by ID.
 ///
-/// @param deadlineNanos when the lease expires; 0 on a follower, which does not know
+/// @param deadlineNanos the expiration time; 0 on a follower, which does not track deadlines
 public record ListedLease(LeaseId id, long deadlineNanos) implements Comparable<ListedLease> {
   @Override
   public int compareTo(ListedLease other) {

@@ -1,21 +1,21 @@
 package io.kvorum.lease;
 
-/// The result of a renewal. It says how to answer the keep-alive.
+/// The result of a lease renewal, which determines how to respond to the keep-alive.
 public sealed interface Renewal {
-  /// The lease has its full TTL again. Answer at once.
+  /// The lease was reset to its full TTL. Respond immediately.
   record Renewed(Lease lease) implements Renewal {}
 
-  /// The lease has its full TTL again, but the log still has a shorter remaining TTL. Propose to
-  /// clear it, and answer after the clear is applied. Otherwise a new leader could end the lease
-  /// earlier than this answer promises.
+  /// The lease was reset to its full TTL, but the log still holds a shorter remaining TTL. Propose
+  /// clearing it and respond once that is applied; otherwise a new leader could expire the lease
+  /// earlier than the response promises.
   record ClearFirst(Lease lease) implements Renewal {}
 
-  /// Like [ClearFirst], but the clear is already proposed.
+  /// Like [ClearFirst], but the clear has already been proposed.
   record ClearPending(Lease lease) implements Renewal {}
 
   /// The lease has expired and will be revoked. It can no longer be renewed.
   record Expired() implements Renewal {}
 
-  /// There is no such lease.
+  /// The lease does not exist.
   record Unknown() implements Renewal {}
 }

@@ -1,21 +1,21 @@
 package io.kvorum.lease;
 
-/// A lease with its deadline, on the leader.
+/// A lease and its deadline, as tracked by the leader.
 final class RunningLease {
-  /// What the log has about the remaining TTL, including proposals that are not applied yet. A new
-  /// leader would start from it.
+  /// The state of the remaining TTL in the log, including pending proposals. A new leader would
+  /// resume from this state.
   ///
   /// ```
   /// FULL ──remaining TTL proposed──▶ REMAINING ──renewed──▶ CLEARING ──clear applied──▶ FULL
   ///                                      ▲────clear failed─────┘
   /// ```
   enum StoredTtl {
-    /// The log has no remaining TTL. A renewal is answered at once.
+    /// No remaining TTL is logged. Renewals are acknowledged immediately.
     FULL,
-    /// The log has a remaining TTL, or one is proposed. A renewal must clear it before it is
-    /// answered.
+    /// A remaining TTL is logged or proposed. It must be cleared before a renewal is acknowledged.
     REMAINING,
-    /// A renewal waits for its clear. Until then, no remaining TTL is proposed.
+    /// A renewal is waiting for the clear to be applied. No remaining TTL is proposed in this
+    /// state.
     CLEARING
   }
 

@@ -1,12 +1,13 @@
-/// Leases. All members know which leases exist, but only the leader knows when they end.
+/// Lease state. Every member knows which leases exist, but only the leader tracks when they expire.
 ///
-/// [Leases] is replicated: the same log gives the same leases on every member. Deadlines are not
-/// replicated. [LeaseDeadlines] keeps them on the leader, and only until the end of its leadership.
+/// [Leases] is replicated: the same log produces the same leases on every member. Deadlines are
+/// not. [LeaseDeadlines] holds them on the leader and is discarded when it steps down.
 ///
-/// This module has no threads, clocks, loggers or random numbers. Methods get the time as an
-/// argument, in nanoseconds since the member started. The thread `apply` owns every mutable object.
+/// This module uses no threads, clocks, loggers or randomness. Methods take the time as an
+/// argument, in nanoseconds since the member started. All mutable state is confined to the apply
+/// thread.
 ///
-/// Start reading at [Leases], then [LeaseDeadlines].
+/// Start with [Leases], then [LeaseDeadlines].
 @NullMarked
 package io.kvorum.lease;
 

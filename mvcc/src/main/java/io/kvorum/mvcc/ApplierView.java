@@ -5,8 +5,8 @@ import io.kvorum.mvcc.rocks.StateBatch;
 import io.kvorum.mvcc.rocks.StateDb;
 import io.kvorum.mvcc.rocks.StateRecord;
 
-/// What the applier keeps from one batch to the next: its view of the database, and the counters
-/// that change with it. It is replaced together with the database. Owned by the thread `apply`.
+/// The writer state that outlives a batch: the applier's view of the database and its counters. It
+/// is replaced whenever the database is. Confined to the `apply` thread.
 final class ApplierView implements AutoCloseable {
   final StateDb db;
   final StateBatch rows;
@@ -31,18 +31,18 @@ final class ApplierView implements AutoCloseable {
     return new HeadKeys(rows, blocks.current(), recent, Long.MAX_VALUE);
   }
 
-  /// Writes all changes. Returns how many bytes were written.
+  /// Writes all pending changes and returns the number of bytes written.
   long write(StateRecord state) {
     blocks.store();
     return rows.write(state);
   }
 
-  /// Pins the state that was written last, to be published.
+  /// Pins the last written state for publication.
   Pin pin(StateRecord written, DecodedAuth auth) {
     return new Pin(written, db.pinnedView(), blocks.publish(), recent, auth);
   }
 
-  /// Discards all changes since the state that was written last.
+  /// Discards all changes since the last write.
   void revert(StateRecord written) {
     rows.abandon();
     blocks.revert();

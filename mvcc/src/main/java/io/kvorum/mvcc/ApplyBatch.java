@@ -16,11 +16,11 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// The changes of one committed batch of log entries. All families are written in a single atomic
-/// write (mvcc-W2).
+/// Accumulates the changes from one batch of committed log entries and writes them atomically
+/// across all column families (mvcc-W2).
 ///
-/// Its reads see the database and everything that this batch has changed so far. Owned by the
-/// thread `apply`. A store has at most one open batch, and a batch has at most one open [WriteTxn].
+/// Reads see the database plus the batch's own writes. Confined to the `apply` thread. A store has
+/// at most one open batch, and a batch has at most one open [WriteTxn].
 public final class ApplyBatch {
   private static final long FIRST_ENTRY = 2;
   private static final int CHUNK_KEYS = 256;
@@ -38,22 +38,22 @@ public final class ApplyBatch {
     this.pause = pause;
   }
 
-  /// The newest main revision, including those of this batch.
+  /// Returns the current revision, including this batch's writes.
   public long head() {
     return view.totals.head;
   }
 
-  /// The logical compacted revision, including this batch's own compactions.
+  /// Returns the logical compacted revision, including this batch's compactions.
   public long compactedRevision() {
     return view.totals.compacted;
   }
 
-  /// Main revision of the newest delete, 0 if there was none.
+  /// Returns the main revision of the latest delete, or 0 if there is none.
   long newestDelete() {
     return view.totals.newestDelete;
   }
 
-  /// Starts the changes of one command.
+  /// Begins the write transaction for one command.
   public WriteTxn write() {
     checkBetweenTxns();
     WriteTxn txn = new WriteTxn(this, view.keys, view.totals.head + 1);
@@ -61,7 +61,7 @@ public final class ApplyBatch {
     return txn;
   }
 
-  /// The open command has made one change.
+  /// Records a change made by the open transaction.
   void changed(Change change) {
     collected.add(change);
     if (view.rows.earlyBytes() > store.options().earlyBytes()) {
@@ -69,24 +69,24 @@ public final class ApplyBatch {
     }
   }
 
-  /// The live keys that the open command is about to delete.
+  /// Returns a scanner over the live keys that the open transaction is about to delete.
   LiveKeySlices liveKeys(LiveKeySlices.Source source) {
     return new LiveKeySlices(source, view.rows);
   }
 
-  /// The open command has removed every row of these ranges.
+  /// Records that the open transaction has deleted every row in these ranges.
   void emptied(List<RowRange> ranges) {
     ranges.forEach(view.rows::removedAll);
   }
 
-  /// Lets this thread do urgent other work, which must not write to the store. A command calls this
-  /// between its steps, while no database cursor is open.
+  /// Yields to urgent work on this thread, which must not write to the store. Commands call this
+  /// between steps, with no database cursor open.
   public void pause() {
     pause.run();
   }
 
-  /// Whether so much has changed that no further command should be added to this batch. A command
-  /// may change much more than it contains.
+  /// Returns whether the batch is too large to take another command. A small command can produce a
+  /// large number of changes.
   public boolean isLarge() {
     return view.rows.changedBytes() > store.options().earlyBytes();
   }
@@ -100,8 +100,8 @@ public final class ApplyBatch {
     return view.totals.head;
   }
 
-  /// Moves the logical compacted revision to `revision`. This takes effect at once and scans
-  /// nothing. Files and tombstones are deleted later (spec/mvcc.md §4, §11).
+  /// Advances the logical compacted revision to `revision`. Takes effect immediately, without a
+  /// scan; files and tombstones are deleted later (spec/mvcc.md §4, §11).
   public CompactOutcome compact(long revision) {
     checkBetweenTxns();
     if (revision <= view.totals.compacted) {
@@ -121,7 +121,7 @@ public final class ApplyBatch {
     return new CompactOutcome.Done();
   }
 
-  /// Stores a new or a changed lease.
+  /// Inserts or updates a lease.
   public void putLease(LeaseRecord lease) {
     checkOpen();
     if (LeaseTable.get(view.rows, lease.id()) == null) {
@@ -133,7 +133,7 @@ public final class ApplyBatch {
             lease.id(), lease.ttlSeconds(), lease.remainingMillis(), lease.generation()));
   }
 
-  /// Removes a lease whose keys were deleted before. Does nothing if there is no such lease.
+  /// Removes a lease, if it exists. Its keys must already have been deleted.
   public void removeLease(long id) {
     checkOpen();
     if (LeaseTable.get(view.rows, id) != null) {
@@ -148,13 +148,13 @@ public final class ApplyBatch {
     return row == null ? Optional.empty() : Optional.of(MvccStore.leaseOf(row));
   }
 
-  /// Whether at least `keys` keys are attached to a lease.
+  /// Returns whether at least `keys` keys are attached to the lease.
   public boolean hasAttached(long leaseId, int keys) {
     checkOpen();
     return LeaseTable.hasAttached(view.rows, leaseId, keys);
   }
 
-  /// Whether `condition` holds for every key that is attached to a lease. Pauses between chunks.
+  /// Returns whether all keys attached to the lease match `condition`. Yields between chunks.
   public boolean allAttached(long leaseId, Predicate<ByteString> condition) {
     checkBetweenTxns();
     byte[] after = null;
@@ -170,7 +170,7 @@ public final class ApplyBatch {
     return true;
   }
 
-  /// Tests keys until one fails or the chunk is full. It keeps none of them, as keys may be large.
+  /// Tests keys until one fails or the chunk is full. Does not buffer the keys, which can be large.
   private static final class KeyChunk implements Predicate<byte[]> {
     private final Predicate<ByteString> condition;
     private int keys;
@@ -191,21 +191,21 @@ public final class ApplyBatch {
     }
   }
 
-  /// Whether `range` may contain at least `keys` live keys. This is an estimate without a scan; the
-  /// real number may be lower by up to two blocks.
+  /// Returns whether `range` might contain at least `keys` live keys. The estimate needs no scan
+  /// and can overcount by up to two blocks.
   public boolean mayHold(KeyRange range, int keys) {
     checkOpen();
     return view.blocks.current().mayHold(range.startBytes(), range.endBytes(), keys);
   }
 
-  /// The first keys after `after` that are attached to a lease, ascending. `null` stands before all
-  /// keys.
+  /// Returns the lease's next attached keys following `after` in ascending order, or its first ones
+  /// if `after` is `null`.
   List<byte[]> attachedKeys(long leaseId, byte @Nullable [] after, int most) {
     return LeaseTable.attachedKeys(view.rows, leaseId, after, most);
   }
 
-  /// Stores a small replicated fact under its owner's name. It must be the same on all members,
-  /// because it is part of the hash of the whole store (mvcc-H4).
+  /// Stores a small replicated metadata value under its owner's name. The value is included in the
+  /// store hash, so it must be identical on all members (mvcc-H4).
   public void putMeta(String name, ByteString value) {
     checkOpen();
     MetaTable.put(view.rows, name, value.toByteArray());
@@ -216,7 +216,7 @@ public final class ApplyBatch {
     return MvccStore.wrap(MetaTable.get(view.rows, name));
   }
 
-  /// Stores a record of the auth store, which chooses the key.
+  /// Stores an auth record. The key layout is defined by the auth store.
   public void putAuth(ByteString key, ByteString value) {
     checkOpen();
     AuthTable.put(view.rows, key.toByteArray(), value.toByteArray());
@@ -229,8 +229,8 @@ public final class ApplyBatch {
     store.authChanged(new DecodedAuth());
   }
 
-  /// Spares readers the decoding of the auth records, as they are now. `decoded` must equal what
-  /// their decoder would return ([ReadTxn#auth]).
+  /// Caches the decoded auth records so that readers can skip decoding. `decoded` must equal the
+  /// result of their decoder ([ReadTxn#auth]).
   public void decodedAuth(Object decoded) {
     checkOpen();
     store.authChanged(new DecodedAuth(decoded));
@@ -258,8 +258,8 @@ public final class ApplyBatch {
     }
   }
 
-  /// Runs a read on the applier's view. No compaction can overtake the applier, so a missing entry
-  /// means a damaged disk.
+  /// Runs a read against the applier's view. The applier never races with compaction, so a missing
+  /// history entry indicates corruption.
   <T> T read(Supplier<T> body) {
     try {
       return body.get();
@@ -268,13 +268,12 @@ public final class ApplyBatch {
     }
   }
 
-  /// Writes all changes and makes them visible, together with the log position from which they
-  /// come. Returns the change sets in revision order, without those that are too large to keep;
-  /// watchers read these from history. The changes become durable with the next flush. Until then
-  /// the log can replay them.
+  /// Writes and publishes all changes together with their log position. Returns the change sets in
+  /// revision order, omitting oversized ones, which watchers read from history instead. The changes
+  /// become durable at the next flush; until then they are recoverable from the log.
   ///
-  /// Throws [StorageFailure] if the disk fails. Nothing is published then, and the store must be
-  /// closed.
+  /// Throws [StorageFailure] on a disk error, in which case nothing is published and the store must
+  /// be closed.
   public List<ChangeSet> commit(long appliedIndex, long appliedTerm) {
     checkBetweenTxns();
     finished = true;
@@ -282,7 +281,7 @@ public final class ApplyBatch {
     return collected.sets();
   }
 
-  /// Discards all changes of this batch.
+  /// Discards all changes in this batch.
   public void abandon() {
     checkOpen();
     finished = true;

@@ -1,10 +1,9 @@
 package io.kvorum.mvcc;
 
-/// Whether the blocks that a read loads stay in the block cache.
+/// Whether a read populates the block cache.
 enum Caching {
-  /// They stay, for the next read of the same keys.
+  /// Cache the blocks for subsequent reads of the same keys.
   KEPT,
-  /// They do not stay: a read of much data would fill the cache with blocks that nobody needs
-  /// again.
+  /// Do not cache the blocks, so that a large scan does not pollute the cache.
   PASSED
 }

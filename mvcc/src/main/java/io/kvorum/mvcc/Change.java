@@ -2,12 +2,13 @@ package io.kvorum.mvcc;
 
 import java.util.Optional;
 
-/// The change of one key, as a watcher sees it.
+/// A change to a single key, as seen by watchers.
 ///
-/// @param keyValue the pair that a PUT has made; for a DELETE only key and mod revision are set
-/// @param previous the live pair before this revision, even if the revision changes the key twice
+/// @param keyValue the new key-value for a PUT; for a DELETE, only the key and mod revision are set
+/// @param previous the live key-value before this revision, even if the revision modifies the key
+///   twice
 public record Change(Kind kind, KeyValue keyValue, Optional<KeyValue> previous) {
-  /// What happened to the key.
+  /// The event type.
   public enum Kind {
     PUT,
     DELETE

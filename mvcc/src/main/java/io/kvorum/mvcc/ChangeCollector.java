@@ -3,14 +3,14 @@ package io.kvorum.mvcc;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Collects the changes of a batch for watchers, as far as memory allows. A revision that does not
-/// fit is left out, and its watchers read it from history.
+/// Buffers a batch's changes for watchers, up to a memory limit. Revisions that do not fit are
+/// omitted, and watchers read them from history.
 final class ChangeCollector {
-  /// A few thousand changes. Watchers can read more from history at little cost, whereas keeping
-  /// more would slow down every garbage collection, even without watchers.
+  /// Enough for a few thousand changes. Reading the rest from history is cheap, whereas a larger
+  /// buffer would slow down every GC, even with no watchers.
   static final long MAX_BYTES = 4L << 20;
 
-  /// Heap that the objects around one change take.
+  /// The heap overhead per change.
   private static final long CHANGE_OVERHEAD_BYTES = 250;
 
   private final List<ChangeSet> sets = new ArrayList<>();
@@ -18,7 +18,7 @@ final class ChangeCollector {
   private long keptBytes;
   private long currentBytes;
 
-  /// Adds a change of the current revision.
+  /// Adds a change to the current revision.
   void add(Change change) {
     currentBytes += bytesOf(change);
     if (fits()) {
@@ -28,7 +28,7 @@ final class ChangeCollector {
     }
   }
 
-  /// Ends the current revision.
+  /// Completes the current revision.
   void endRevision(long revision) {
     if (fits()) {
       sets.add(new ChangeSet(revision, current));
@@ -42,7 +42,7 @@ final class ChangeCollector {
     return keptBytes + currentBytes <= MAX_BYTES;
   }
 
-  /// The change sets in revision order, without those that were too large.
+  /// Returns the change sets in revision order, omitting oversized ones.
   List<ChangeSet> sets() {
     return List.copyOf(sets);
   }

@@ -2,7 +2,7 @@ package io.kvorum.mvcc;
 
 import java.util.List;
 
-/// All changes of one main revision in sub order.
+/// All changes in one main revision, ordered by sub revision.
 public record ChangeSet(long revision, List<Change> changes) {
   public ChangeSet {
     changes = List.copyOf(changes);

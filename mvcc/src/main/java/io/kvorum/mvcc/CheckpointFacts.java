@@ -11,11 +11,11 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/// What a checkpoint contains.
+/// Describes the state captured by a checkpoint.
 ///
-/// @param appliedIndex index of the last log entry whose effect is included
+/// @param appliedIndex the index of the last log entry included
 /// @param compacted the compacted revision; −1 before the first compaction
-/// @param meta the replicated facts by their owners' names
+/// @param meta the replicated metadata, keyed by owner name
 public record CheckpointFacts(
     long appliedIndex,
     long appliedTerm,
@@ -26,11 +26,11 @@ public record CheckpointFacts(
     meta = Collections.unmodifiableSortedMap(new TreeMap<>(meta));
   }
 
-  /// Returns what the checkpoint in `directory` contains, and checks that its files are complete,
-  /// without changing them. Throws [io.kvorum.mvcc.rocks.StoreUnusable] or
-  /// [io.kvorum.mvcc.rocks.StorageFailure] if a store could not continue with these files.
+  /// Reads the metadata of the checkpoint in `directory` and checks that its files are complete,
+  /// without modifying them. Throws [io.kvorum.mvcc.rocks.StoreUnusable] or
+  /// [io.kvorum.mvcc.rocks.StorageFailure] if a store could not be opened from them.
   ///
-  /// @param temporary a directory for the files that RocksDB writes meanwhile
+  /// @param temporary a scratch directory for RocksDB
   public static CheckpointFacts inspect(Path directory, Path temporary) {
     try (CheckpointView view = CheckpointView.open(directory, temporary)) {
       return of(view);
@@ -45,7 +45,7 @@ public record CheckpointFacts(
     }
   }
 
-  /// Returns what an open checkpoint contains.
+  /// Reads the metadata of an open checkpoint.
   public static CheckpointFacts of(CheckpointView view) {
     SortedMap<String, ByteString> meta = new TreeMap<>();
     view.facts().forEach((name, value) -> meta.put(name, UnsafeByteOperations.unsafeWrap(value)));
@@ -54,7 +54,7 @@ public record CheckpointFacts(
         state.appliedIndex(), state.appliedTerm(), state.head(), state.compacted(), meta);
   }
 
-  /// A replicated fact; see [MvccStore#meta].
+  /// Returns a replicated metadata value; see [MvccStore#meta].
   public Optional<ByteString> find(String name) {
     return Optional.ofNullable(meta.get(name));
   }

@@ -1,13 +1,13 @@
 package io.kvorum.mvcc;
 
-/// The outcome of a compaction command, which is the same on every member.
+/// The result of a compaction command. It is the same on every member.
 public sealed interface CompactOutcome {
-  /// History below the revision may be deleted at any time from now on.
+  /// Succeeded. History below the revision is now eligible for deletion.
   record Done() implements CompactOutcome {}
 
-  /// Refused: the revision is at or below the compacted one.
+  /// Rejected: the revision is at or below the compacted revision.
   record Compacted(long compacted) implements CompactOutcome {}
 
-  /// Refused: the revision does not exist yet.
+  /// Rejected: the revision is in the future.
   record Future(long head) implements CompactOutcome {}
 }

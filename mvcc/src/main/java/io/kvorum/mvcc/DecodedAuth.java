@@ -13,22 +13,23 @@ import java.util.TreeMap;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/// The auth records of a state, in the form in which the server needs them. All states with the
-/// same records share this object, so the records are decoded only once.
+/// A lazily decoded copy of the auth records. States with the same records share one instance, so
+/// the records are decoded only once.
 ///
-/// Safe for any thread. Two threads may decode the records at the same time; both get equal values.
+/// Thread-safe. Racing threads can each decode the records, and get equal values.
 final class DecodedAuth {
-  private volatile @Nullable Object value; // null until somebody asks
+  private volatile @Nullable Object value; // lazily initialized
 
-  /// The records have not been decoded yet.
+  /// Creates an instance that decodes on first use.
   DecodedAuth() {}
 
-  /// The records are already known in their decoded form.
+  /// Creates an instance from already decoded records.
   DecodedAuth(Object value) {
     this.value = value;
   }
 
-  /// Returns what `decoder` makes of the records. `view` must be a state that has them.
+  /// Returns the decoded records, reading them from `view` on first use. `view` must contain the
+  /// same records.
   @SuppressWarnings("unchecked") // every caller passes the same decoder
   <T> T get(Function<NavigableMap<ByteString, ByteString>, T> decoder, StateView view) {
     Object known = value;
@@ -39,7 +40,7 @@ final class DecodedAuth {
     return (T) known;
   }
 
-  /// Whether [#get] need not read the records.
+  /// Returns whether [#get] can return without reading the records.
   boolean isKnown() {
     return value != null;
   }

@@ -1,7 +1,7 @@
 package io.kvorum.mvcc;
 
-/// A hash of what the API can see at `revision`. All healthy members have the same hash for the
-/// same revision and the same compact revision.
+/// A hash of the client-visible state at `revision`. Healthy members agree on it for a given
+/// revision and compact revision.
 ///
 /// @param compactRevision −1 before the first compaction
 public record HashResult(int hash, long compactRevision, long revision) {}

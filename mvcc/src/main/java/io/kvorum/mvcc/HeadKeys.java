@@ -6,11 +6,12 @@ import io.kvorum.mvcc.rocks.StateView;
 import io.kvorum.mvcc.rocks.StoredRecord;
 import java.util.Optional;
 
-/// The newest keys of a view. It reads neither history nor tombstones, and is never refused.
+/// The key space at a view's current revision. Reads touch neither history nor tombstones, so
+/// compaction cannot fail them.
 ///
-/// @param counts the counts of the same state as `view`
-/// @param recent contains some records of `view`, and possibly newer ones
-/// @param head the newest revision of `view`
+/// @param counts the key counts for the same state as `view`
+/// @param recent a cache of records from `view` and possibly later states
+/// @param head the current revision of `view`
 record HeadKeys(StateView view, BlockCounts counts, RecentRecords recent, long head)
     implements KeySpace {
   @Override

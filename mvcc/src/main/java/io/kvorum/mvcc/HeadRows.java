@@ -6,7 +6,8 @@ import io.kvorum.mvcc.rocks.StateView;
 import io.kvorum.mvcc.rocks.StoredRecord;
 import org.jspecify.annotations.Nullable;
 
-/// The live keys at the head of a view. `latest` contains exactly these, one row each.
+/// Iterates over the live keys at a view's current revision. The `latest` column family holds
+/// exactly one row per live key.
 final class HeadRows implements LiveRows {
   private static final byte[] NONE = {};
 

@@ -10,8 +10,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/// Turns rows of history into the events that watchers see (spec/mvcc.md §6). A missing row throws
-/// [io.kvorum.mvcc.rocks.HistoryGap] and is never skipped.
+/// Converts history rows into watch events (spec/mvcc.md §6). Throws
+/// [io.kvorum.mvcc.rocks.HistoryGap] rather than skip a missing row.
 final class HistoryReader {
   private final HistoryTable history;
   private final long head;
@@ -21,9 +21,8 @@ final class HistoryReader {
     this.head = head;
   }
 
-  /// Whole revisions from `fromRevision` on until a limit is reached, and at least one if there is
-  /// any. But the slice ends before a revision that is larger than
-  /// [HistorySlice#MAX_REVISION_BYTES].
+  /// Reads whole revisions starting at `fromRevision` until a limit is reached, and at least one if
+  /// available. Always stops before a revision larger than [HistorySlice#MAX_REVISION_BYTES].
   HistorySlice slice(long fromRevision, int maxRows, long maxBytes) {
     List<ChangeSet> sets = new ArrayList<>();
     List<Change> current = new ArrayList<>();
@@ -62,13 +61,13 @@ final class HistoryReader {
     }
   }
 
-  /// The change that an entry records, with the pair before it.
+  /// Converts an entry to a change, including the previous key-value.
   static Change change(HistoryTable history, HistoryEntry entry) {
     ByteString key = UnsafeByteOperations.unsafeWrap(entry.key());
     return change(entry, key, PreviousPair.of(history, key, entry.next(), entry.old()));
   }
 
-  /// The change that an entry records, without the pair before it.
+  /// Converts an entry to a change, without the previous key-value.
   static Change changeAlone(HistoryEntry entry) {
     return change(entry, UnsafeByteOperations.unsafeWrap(entry.key()), Optional.empty());
   }

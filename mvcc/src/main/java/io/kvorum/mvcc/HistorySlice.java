@@ -2,13 +2,14 @@ package io.kvorum.mvcc;
 
 import java.util.List;
 
-/// Consecutive whole revisions that were read from history.
+/// A run of consecutive, complete revisions read from history.
 ///
-/// @param nextRevision the first revision that was not read; the next slice starts there. If there
-///   are no changes and it is not above the head, this revision is too large for a slice: see
-///   [RevisionCursor]
+/// @param nextRevision the first unread revision, where the next slice starts. If the slice is
+///   empty and this is at or below the current revision, that revision is too large for a slice;
+///   see [RevisionCursor]
 public record HistorySlice(List<ChangeSet> changes, long nextRevision) {
-  /// The largest revision that slices contain: keys, values, and a constant for each change.
+  /// The maximum size of a revision in a slice, counting keys, values and a fixed overhead per
+  /// change.
   public static final long MAX_REVISION_BYTES = 4L << 20;
 
   public HistorySlice {

@@ -16,8 +16,8 @@ import io.kvorum.mvcc.rocks.RowChanges;
 import io.kvorum.mvcc.rocks.StoredRecord;
 import org.jspecify.annotations.Nullable;
 
-/// Executes single puts and deletes: updates every row and counter that the change of one key
-/// affects (spec/mvcc.md §4). Owned by the thread `apply`.
+/// Applies single-key puts and deletes, updating all affected rows and counters (spec/mvcc.md §4).
+/// Confined to the `apply` thread.
 final class KeyChanges {
   private final RowChanges rows;
   private final KeyCounter blocks;
@@ -25,7 +25,7 @@ final class KeyChanges {
   private final RecordHash hash;
   private final Totals totals;
   private final HistoryTable history;
-  private int restoredEvents; // of the compacted revision
+  private int restoredEvents; // at the compacted revision
 
   KeyChanges(
       RowChanges rows, KeyCounter blocks, NewestRecords newest, RecordHash hash, Totals totals) {
@@ -37,9 +37,9 @@ final class KeyChanges {
     this.history = new HistoryTable(rows);
   }
 
-  /// What a put has done.
+  /// The result of a put.
   ///
-  /// @param predecessor the record to which `next` links, which it has replaced if that is live
+  /// @param predecessor the record that `next` links to; if it is live, the put overwrote it
   record Put(StoredRecord next, @Nullable StoredRecord predecessor) {}
 
   /// Puts a key at revision `at`.
@@ -54,7 +54,7 @@ final class KeyChanges {
     return new Put(next, predecessor);
   }
 
-  /// The put of a key, as watchers see it.
+  /// Returns the watch event for a put.
   Change changeOf(byte[] key, Put put) {
     ByteString sharedKey = UnsafeByteOperations.unsafeWrap(key);
     return new Change(
@@ -80,12 +80,12 @@ final class KeyChanges {
     noteNewest(key, next, before.hash());
   }
 
-  /// The live record of a key in the applier's view.
+  /// Returns the key's live record in the applier's view.
   @Nullable StoredRecord live(ByteString key) {
     return newest.of(key.toByteArray()).live();
   }
 
-  /// Deletes a key at revision `at`. `live` is the key's live record.
+  /// Deletes a key, whose live record is `live`, at revision `at`.
   Change delete(byte[] key, StoredRecord live, Revision at) {
     ByteString sharedKey = UnsafeByteOperations.unsafeWrap(key);
     long hashBefore = hash.of(key, live);
@@ -102,7 +102,8 @@ final class KeyChanges {
         PreviousPair.of(history, sharedKey, tombstone, live));
   }
 
-  /// The live record of a key was removed from `latest`.
+  /// Updates the counters and lease attachment after a key is removed from the `latest` column
+  /// family.
   private void uncount(byte[] key, StoredRecord live) {
     totals.liveKeys--;
     totals.liveBytes -= liveCost(key, live);
@@ -110,7 +111,8 @@ final class KeyChanges {
     moveAttachment(key, live.lease(), 0);
   }
 
-  /// Stores a pair as another store had it at the compacted revision (spec/mvcc.md §11.6).
+  /// Restores a key-value as it existed in the source store at the compacted revision (spec/mvcc.md
+  /// §11.6).
   void restore(KeyValue pair) {
     byte[] key = pair.key().toByteArray();
     long main = pair.modRevision();
@@ -125,8 +127,8 @@ final class KeyChanges {
     setLive(key, next, newest.of(key));
   }
 
-  /// Stores that another store had deleted a key at `revision`, which is not above the compacted
-  /// one. Older versions of the key may have been restored before.
+  /// Restores a delete that the source store performed at `revision`, at or below the compacted
+  /// revision. Older versions of the key may already have been restored.
   void restoreDelete(ByteString userKey, long revision) {
     byte[] key = userKey.toByteArray();
     Newest before = newest.of(key);
@@ -147,15 +149,14 @@ final class KeyChanges {
     }
   }
 
-  /// Adds an event of the compacted revision, which does not count as history.
+  /// Appends an event at the compacted revision. It does not count toward the history size.
   private void appendCompacted(byte[] key, StoredRecord next) {
     appendHistory(key, next, null);
     totals.historyBase = totals.historyCum;
   }
 
-  /// Removes the tombstone of a key if its delete is below the compacted revision. The row is read
-  /// again here, because the key may have been deleted once more since the purge asked for it
-  /// (spec/mvcc.md §11.4).
+  /// Removes a key's tombstone if it is below the compacted revision. Rereads the row, because the
+  /// key may have been deleted again since the purge was scheduled (spec/mvcc.md §11.4).
   void purge(byte[] key) {
     byte[] row = rows.get(Family.DELETED, key);
     if (row != null && StoredRecord.parse(row).modMain() < totals.compacted) {
@@ -164,8 +165,8 @@ final class KeyChanges {
     }
   }
 
-  /// The record to which the new one links (mvcc-K1). Only the logical compacted revision decides
-  /// this, so that all members write the same bytes, whatever each of them has purged.
+  /// Returns the record that the new one links to (mvcc-K1). Depends only on the logical compacted
+  /// revision, so all members write the same bytes regardless of what they have purged.
   private @Nullable StoredRecord predecessor(@Nullable StoredRecord before) {
     if (before == null || before.isLive() || before.modMain() >= totals.compacted) {
       return before;

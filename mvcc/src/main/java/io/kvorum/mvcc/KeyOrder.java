@@ -3,8 +3,8 @@ package io.kvorum.mvcc;
 import com.google.protobuf.ByteString;
 import java.util.Comparator;
 
-/// Compares keys in unsigned byte order (etcd API: range bounds), word by word. For keys with a
-/// common prefix this is twice as fast as protobuf's own comparator.
+/// Compares keys in unsigned lexicographic order (etcd API: range bounds). Compares a word at a
+/// time, which is faster than protobuf's comparator for keys with a common prefix.
 public final class KeyOrder {
   public static final Comparator<ByteString> KEY_ORDER = KeyOrder::compare;
 

@@ -7,15 +7,15 @@ import io.kvorum.mvcc.rocks.KeyLayout;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/// A half-open interval of keys in unsigned byte order.
+/// A half-open key range, in unsigned lexicographic order.
 ///
-/// @param end exclusive; empty if the range has no upper bound
+/// @param end the exclusive upper bound; empty if unbounded
 public record KeyRange(ByteString start, Optional<ByteString> end) {
   private static final ByteString ZERO = ByteString.copyFrom(new byte[] {0});
 
-  /// The range that a request means by `key` and `rangeEnd` (etcd API: range bounds). An empty end
-  /// means the single key, one zero byte means no upper bound, and an end at or below the key gives
-  /// an empty range.
+  /// Creates a range from a request's `key` and `rangeEnd` (etcd API: range bounds). An empty end
+  /// selects the single key, a single zero byte means unbounded, and an end at or below the key
+  /// yields an empty range.
   public static KeyRange of(ByteString key, ByteString rangeEnd) {
     if (rangeEnd.isEmpty()) {
       return single(key);
@@ -27,12 +27,12 @@ public record KeyRange(ByteString start, Optional<ByteString> end) {
     return new KeyRange(key, Optional.of(key.concat(ZERO)));
   }
 
-  /// Every key.
+  /// Returns the range of all keys.
   public static KeyRange all() {
     return new KeyRange(ByteString.EMPTY, Optional.empty());
   }
 
-  /// Whether no key can be in the range.
+  /// Returns whether the range cannot contain any key.
   public boolean isEmpty() {
     return end.isPresent() && KEY_ORDER.compare(start, end.get()) >= 0;
   }
@@ -52,7 +52,7 @@ public record KeyRange(ByteString start, Optional<ByteString> end) {
         && (end.isEmpty() || KEY_ORDER.compare(key, end.get()) < 0);
   }
 
-  /// The part of this range that comes after `key`.
+  /// Returns the subrange strictly after `key`.
   KeyRange after(ByteString key) {
     return new KeyRange(key.concat(ZERO), end);
   }
@@ -61,13 +61,12 @@ public record KeyRange(ByteString start, Optional<ByteString> end) {
     return start.toByteArray();
   }
 
-  /// The end for the storage layer, where `null` means no bound.
+  /// Returns the upper bound for the storage layer, or `null` if unbounded.
   byte @Nullable [] endBytes() {
     return end.isPresent() ? end.get().toByteArray() : null;
   }
 
-  /// [#contains(ByteString)] for the storage layer's bytes; `startBytes` and `endBytes` are this
-  /// range's own.
+  /// Like [#contains(ByteString)], but on the raw byte arrays used by the storage layer.
   static boolean contains(byte[] startBytes, byte @Nullable [] endBytes, byte[] key) {
     return !KeyLayout.isBefore(key, startBytes) && KeyLayout.isBefore(key, endBytes);
   }

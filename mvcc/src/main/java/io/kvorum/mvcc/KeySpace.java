@@ -3,11 +3,12 @@ package io.kvorum.mvcc;
 import io.kvorum.mvcc.rocks.StoredRecord;
 import java.util.Optional;
 
-/// The live keys at one revision of one view.
+/// The live keys of a view at a given revision.
 sealed interface KeySpace permits HeadKeys, PastKeys {
   Optional<StoredRecord> get(byte[] key);
 
-  /// Live keys in `range`, in key order. The caller closes them within the same method.
+  /// Returns an iterator over the live keys in `range`, in key order. It must be closed by the
+  /// method that opened it.
   LiveRows rows(KeyRange range);
 
   long count(KeyRange range);

@@ -4,12 +4,12 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.kvorum.mvcc.rocks.StoredRecord;
 
-/// One key at one revision, as clients see it.
+/// A key-value at a given revision, as seen by clients.
 ///
-/// @param createRevision revision of the put that began this generation of the key
-/// @param modRevision revision of its last change
-/// @param version number of puts of this generation, 1 at creation
-/// @param lease the lease the key is attached to, 0 for none
+/// @param createRevision the revision at which this generation of the key was created
+/// @param modRevision the revision of the last modification
+/// @param version the number of puts in this generation, starting at 1
+/// @param lease the ID of the attached lease, or 0 for none
 public record KeyValue(
     ByteString key,
     ByteString value,
@@ -18,7 +18,7 @@ public record KeyValue(
     long version,
     long lease) {
 
-  /// The pair that a live record contains. Shares the record's bytes.
+  /// Wraps a live record without copying its bytes.
   public static KeyValue of(byte[] key, StoredRecord live) {
     return of(UnsafeByteOperations.unsafeWrap(key), live);
   }
@@ -30,7 +30,7 @@ public record KeyValue(
         key, value, live.createMain(), live.modMain(), live.version(), live.lease());
   }
 
-  /// The pair that a DELETE event contains.
+  /// Returns the key-value for a DELETE event.
   public static KeyValue deleted(ByteString key, long revision) {
     return new KeyValue(key, ByteString.EMPTY, 0, revision, 0, 0);
   }
@@ -39,7 +39,7 @@ public record KeyValue(
     return new KeyValue(key, ByteString.EMPTY, createRevision, modRevision, version, lease);
   }
 
-  /// The form of a `keys_only` answer: neither value nor lease (etcd API, since 3.7).
+  /// Strips the value and lease for a `keys_only` response (etcd API, since 3.7).
   KeyValue keyOnly() {
     return new KeyValue(key, ByteString.EMPTY, createRevision, modRevision, version, 0);
   }

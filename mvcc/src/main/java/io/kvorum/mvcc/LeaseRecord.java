@@ -1,9 +1,8 @@
 package io.kvorum.mvcc;
 
-/// A lease as it is stored. The store keeps leases and the keys attached to them, but does not
-/// decide when a lease ends.
+/// A persisted lease. The store tracks leases and their attached keys but does not expire them.
 ///
-/// @param remainingMillis the remaining TTL that was stored last; 0 means the full TTL
-/// @param generation counts the renewals that went through the log; it shows whether a proposed
-///   expiry is outdated
+/// @param remainingMillis the last checkpointed remaining TTL; 0 means the full TTL
+/// @param generation the number of renewals recorded in the log; used to detect stale expiration
+///   proposals
 public record LeaseRecord(long id, long ttlSeconds, long remainingMillis, long generation) {}

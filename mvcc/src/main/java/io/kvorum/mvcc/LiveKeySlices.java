@@ -13,8 +13,8 @@ import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// The live keys that one command deletes, ascending and in slices, so that no cursor is open while
-/// rows change. Owned by the thread `apply`.
+/// Scans the live keys that a command deletes, in ascending order. Works in slices so that no
+/// cursor is open while rows are modified. Confined to the `apply` thread.
 final class LiveKeySlices {
   private static final int SLICE_KEYS = 512;
   private static final long SLICE_BYTES = 4L << 20;
@@ -23,31 +23,31 @@ final class LiveKeySlices {
   private final StateView view;
   private @Nullable Slice current;
 
-  /// @param view what the command reads, including its own changes
+  /// @param view the command's view, including its own writes
   LiveKeySlices(Source source, StateView view) {
     this.source = source;
     this.view = view;
   }
 
-  /// Where the keys come from.
+  /// Supplies the keys to delete.
   interface Source {
-    /// The first keys after `last`. `null` stands before all keys.
+    /// Reads the slice following `last`, or the first slice if `last` is `null`.
     Slice read(StateView view, byte @Nullable [] last);
   }
 
-  /// A live key with its row of `latest`.
-  @SuppressWarnings("ArrayRecordComponent") // never compared, lives for one slice
+  /// A live key and its record.
+  @SuppressWarnings("ArrayRecordComponent") // short-lived and never compared
   record LiveKey(byte[] key, StoredRecord live) {}
 
-  /// Some of the keys.
+  /// A batch of keys.
   ///
-  /// @param emptied ranges that contain no row once these keys are deleted
-  /// @param isLast whether no key follows
+  /// @param emptied the row ranges that will be empty once these keys are deleted
+  /// @param isLast whether this is the final slice
   record Slice(List<LiveKey> keys, List<RowRange> emptied, boolean isLast) {
     private static final Slice NONE = new Slice(List.of(), List.of(), true);
   }
 
-  /// All live keys of a range.
+  /// Returns a source of all live keys in a range.
   static Source of(KeyRange range) {
     byte[] start = range.startBytes();
     byte[] end = range.endBytes();
@@ -64,7 +64,7 @@ final class LiveKeySlices {
     };
   }
 
-  /// All keys attached to a lease.
+  /// Returns a source of all keys attached to a lease.
   static Source attachedTo(long lease) {
     return (view, last) -> {
       List<byte[]> keys = LeaseTable.attachedKeys(view, lease, last, SLICE_KEYS, SLICE_BYTES);
@@ -98,7 +98,6 @@ final class LiveKeySlices {
     return rows.isValid() && Arrays.equals(rows.key(), key);
   }
 
-  /// A slice that is being read.
   private static final class Filling {
     private final List<LiveKey> keys = new ArrayList<>();
     private long bytes;
@@ -129,7 +128,8 @@ final class LiveKeySlices {
     }
   }
 
-  /// The next keys; none at the end. The keys that were returned before must be deleted already.
+  /// Returns the next slice, which is empty at the end. The keys of the previous slice must already
+  /// have been deleted.
   Slice next() {
     Slice before = current;
     Slice next;

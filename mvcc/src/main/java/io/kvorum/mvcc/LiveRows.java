@@ -2,17 +2,17 @@ package io.kvorum.mvcc;
 
 import io.kvorum.mvcc.rocks.StoredRecord;
 
-/// The live keys of a range at one revision, in key order, one at a time. Opened and closed within
-/// one method.
+/// An iterator over the live keys in a range at a given revision, in key order. It must be closed
+/// by the method that opened it.
 interface LiveRows extends AutoCloseable {
-  /// Moves to the next live key; false at the end.
+  /// Advances to the next live key. Returns false if there is none.
   boolean next();
 
   byte[] key();
 
   StoredRecord record();
 
-  /// Counts the live keys after the current one without loading their versions. This ends the pass.
+  /// Counts the remaining live keys without loading their versions. Exhausts the iterator.
   long countRest();
 
   @Override

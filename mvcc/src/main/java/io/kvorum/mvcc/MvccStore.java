@@ -29,12 +29,12 @@ import java.util.function.Function;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
-/// The keys, values and history of one member, on its disk.
+/// A member's persistent multi-version key-value store.
 ///
-/// The thread `apply` writes through [#newBatch()]; any thread reads through [#read()]. A committed
-/// batch is visible at once, and durable after the next flush. The Raft log is the only write-ahead
-/// log: after a crash the store is back at an earlier batch boundary, and [#appliedIndex()] says
-/// from where to replay.
+/// The `apply` thread writes through [#newBatch()]; any thread can read through [#read()]. A
+/// committed batch is visible immediately and durable after the next flush. The Raft log is the
+/// only WAL: after a crash the store recovers to an earlier batch boundary, and replay resumes from
+/// [#appliedIndex()].
 public final class MvccStore implements AutoCloseable {
   private final StoreOptions options;
   private final PurgeQueue purges = new PurgeQueue();
@@ -42,18 +42,18 @@ public final class MvccStore implements AutoCloseable {
   private final StateFiles files;
   private final OwnerThread apply = new OwnerThread("MvccStore");
 
-  // Published in this order (mvcc-W2). A reader pins a state first and reads `compacted`
-  // afterwards, so it notices if a later state has compacted the revision that it wants.
+  // Published in this order (mvcc-W2). Readers pin a state before reading `compacted`, so they
+  // detect when a later state has compacted the requested revision.
   private volatile long compacted;
   private volatile Pin published;
   private volatile boolean closed;
   private final LongAdder openReads = new LongAdder();
 
   private ApplierView view;
-  private DecodedAuth auth = new DecodedAuth(); // of the state that is published next
+  private DecodedAuth auth = new DecodedAuth(); // for the next published state
   private @Nullable ApplyBatch openBatch;
   private long unflushedBytes;
-  // Completes when all databases that were replaced so far are closed.
+  // Completes once all replaced databases have been closed.
   private CompletableFuture<Void> replacedAreClosed = CompletableFuture.completedFuture(null);
 
   MvccStore(StateDb db, StoreOptions options) {
@@ -72,8 +72,8 @@ public final class MvccStore implements AutoCloseable {
     }
   }
 
-  /// Opens or creates the store in `directory`. Throws [io.kvorum.mvcc.rocks.StoreUnusable] with
-  /// the reason if the store cannot be used.
+  /// Opens or creates the store in `directory`. Throws [io.kvorum.mvcc.rocks.StoreUnusable], with
+  /// the reason, on failure.
   public static MvccStore open(Path directory, StoreOptions options) {
     StateDb db = database(directory, options);
     try {
@@ -102,24 +102,24 @@ public final class MvccStore implements AutoCloseable {
     return purges;
   }
 
-  /// The newest published revision; 1 in an empty store.
+  /// Returns the latest published revision, which is 1 for an empty store.
   public long head() {
     return published.state().head();
   }
 
-  /// Identifies the write to RocksDB that is in progress, if any. A write only touches memory, so
-  /// one that persists is in a write stall: it waits for a flush or a compaction. Any thread may
-  /// call this; it never blocks.
+  /// Returns the ID of the in-flight RocksDB write, if any. Writes only touch memory, so one that
+  /// stays in flight indicates a write stall on a flush or compaction. Thread-safe and
+  /// non-blocking.
   public OptionalLong pendingWrite() {
     return published.view().pendingWrite();
   }
 
-  /// The published compacted revision; −1 before the first compaction.
+  /// Returns the published compacted revision, or −1 before the first compaction.
   public long compactedRevision() {
     return compacted;
   }
 
-  /// Index of the last log entry whose effects are visible; 0 in an empty store.
+  /// Returns the index of the last log entry whose effects are visible, or 0 for an empty store.
   public long appliedIndex() {
     return published.state().appliedIndex();
   }
@@ -128,12 +128,12 @@ public final class MvccStore implements AutoCloseable {
     return published.state().appliedTerm();
   }
 
-  /// The applied index that no crash can undo any more.
+  /// Returns the highest applied index that is guaranteed to survive a crash.
   public long durableIndex() {
     return files.durableIndex();
   }
 
-  /// Pins the newest published state. The caller closes it.
+  /// Opens a read transaction on the latest published state. The caller must close it.
   public ReadTxn read() {
     while (!closed) {
       Pin pin = published;
@@ -145,8 +145,8 @@ public final class MvccStore implements AutoCloseable {
     throw new IllegalStateException("the store is closed");
   }
 
-  /// Opens the changes of `revision`, which must not be above the head. The caller closes them.
-  /// Throws [RevisionRefused] if the revision is compacted.
+  /// Opens a cursor over the changes in `revision`, which must not exceed the current revision. The
+  /// caller must close it. Throws [RevisionRefused] if the revision has been compacted.
   public RevisionCursor changes(long revision, RevisionCursor.Previous previous) {
     return RevisionCursor.open(read(), revision, previous);
   }
@@ -160,19 +160,19 @@ public final class MvccStore implements AutoCloseable {
     return pin;
   }
 
-  /// The size of the store's content as quotas count it: about what etcd would need for it. It is
-  /// the same on every member at the same applied index (decision 22), and cheap enough to be
-  /// checked on every write.
+  /// Returns the size counted against the quota, which approximates etcd's size for the same data.
+  /// It is identical on all members at the same applied index (decision 22) and cheap enough to
+  /// check on every write.
   public long sizeBytes() {
     return published.state().countedBytes();
   }
 
-  /// The size of the table files on this member's disk: at most about twice [#sizeBytes()].
+  /// Returns the size of this member's SST files, at most about twice [#sizeBytes()].
   public long fileBytes() {
     return pinned(pin -> pin.database().fileBytes());
   }
 
-  /// Keys that are not deleted.
+  /// Returns the number of live keys.
   public long liveKeys() {
     return published.state().liveKeys();
   }
@@ -196,7 +196,7 @@ public final class MvccStore implements AutoCloseable {
     return pinned(pin -> LeaseTable.all(pin.view()).stream().map(MvccStore::leaseOf).toList());
   }
 
-  /// The keys that are attached to a lease in the published state, ascending.
+  /// Returns the keys attached to a lease in the published state, in ascending order.
   public List<ByteString> attachedKeys(long leaseId) {
     return pinned(
         pin ->
@@ -205,12 +205,12 @@ public final class MvccStore implements AutoCloseable {
                 .toList());
   }
 
-  /// A replicated fact in the published state.
+  /// Returns a replicated metadata value from the published state.
   public Optional<ByteString> meta(String name) {
     return pinned(pin -> wrap(MetaTable.get(pin.view(), name)));
   }
 
-  /// Returns what `decoder` makes of the auth records in the published state; see [ReadTxn#auth].
+  /// Returns the auth records of the published state, decoded by `decoder`; see [ReadTxn#auth].
   public <T> T auth(Function<NavigableMap<ByteString, ByteString>, T> decoder) {
     Pin newest = published;
     return newest.auth().isKnown() ? newest.auth(decoder) : pinned(pin -> pin.auth(decoder));
@@ -230,21 +230,21 @@ public final class MvccStore implements AutoCloseable {
     return value == null ? Optional.empty() : Optional.of(UnsafeByteOperations.unsafeWrap(value));
   }
 
-  /// Starts the changes of one committed batch of log entries. Thread `apply`.
+  /// Begins a batch for a run of committed log entries. Must be called on the `apply` thread.
   public ApplyBatch newBatch() {
     return newBatch(() -> {});
   }
 
-  /// Like [#newBatch()], for commands that may change many keys.
+  /// Like [#newBatch()], for commands that can modify many keys.
   ///
-  /// @param pause called between the steps of a command, for work that must not wait until the
-  ///   command ends; it sees the published state and must not write
+  /// @param pause invoked between the steps of a command to run work that cannot wait for it to
+  ///   finish; sees the published state and must not write
   public ApplyBatch newBatch(Runnable pause) {
     checkApplyThread();
     Invariant.check(openBatch == null, "a batch is still open");
     Optional<Throwable> failure = failures.failure();
     if (failure.isPresent()) {
-      throw new IllegalStateException("the store has failed before", failure.get());
+      throw new IllegalStateException("the store has already failed", failure.get());
     }
     ApplyBatch batch = new ApplyBatch(this, view, pause);
     openBatch = batch;
@@ -276,15 +276,15 @@ public final class MvccStore implements AutoCloseable {
     }
   }
 
-  /// Replaces the state by the one in `directory`, a checkpoint that another member took at a later
-  /// point of the same log. Thread `apply`, between batches.
+  /// Replaces the state with the checkpoint in `directory`, taken by another member at a later
+  /// index of the same log. Must be called on the `apply` thread, between batches.
   ///
-  /// Reads that are open continue on the old state; reads that begin after this returns see the new
-  /// one. The result completes when the last read of the old state has ended and the old database
-  /// is closed. Its files are then no longer needed.
+  /// Open reads continue on the old state; reads started after this returns see the new one. The
+  /// returned future completes once the last old read has finished and the old database is closed,
+  /// at which point its files can be deleted.
   ///
-  /// Throws [io.kvorum.mvcc.rocks.StoreUnusable] if the new state cannot be opened. The old state
-  /// stays in force then.
+  /// Throws [io.kvorum.mvcc.rocks.StoreUnusable] if the checkpoint cannot be opened, leaving the
+  /// old state in place.
   public CompletableFuture<Void> install(Path directory) {
     checkApplyThread();
     Invariant.check(openBatch == null, "a batch is still open");
@@ -314,7 +314,7 @@ public final class MvccStore implements AutoCloseable {
         state.head() >= before.head()
             && state.compacted() >= before.compacted()
             && state.appliedIndex() >= before.appliedIndex(),
-        "the state went back from %s to %s",
+        "the state regressed from %s to %s",
         before,
         state);
   }
@@ -326,7 +326,7 @@ public final class MvccStore implements AutoCloseable {
     before.release();
   }
 
-  /// The open batch changes auth records.
+  /// Called when the open batch modifies auth records.
   void authChanged(DecodedAuth next) {
     auth = next;
   }
@@ -337,26 +337,26 @@ public final class MvccStore implements AutoCloseable {
     openBatch = null;
   }
 
-  /// Reports the durable applied index to `listener` after each flush, on a background thread, so
-  /// that the Raft log can drop its prefix.
+  /// Registers a listener that receives the durable applied index after each flush, on a background
+  /// thread, so that the Raft log prefix can be dropped.
   public void onDurable(LongConsumer listener) {
     files.onDurable(listener);
   }
 
-  /// Reports the first storage error to `listener`, whether a read, a write or background work has
-  /// hit it. It is called on the thread that did, before the error is thrown there. The member must
-  /// stop; no further batch can be started.
+  /// Registers a listener for the first storage error from a read, write or background task. It
+  /// runs on the failing thread, before the error is thrown. No further batch can be started, and
+  /// the member must stop.
   public void onFailure(Consumer<Throwable> listener) {
     failures.onFailure(listener);
   }
 
-  /// Fails the store because of an error on its disk that the caller has hit; see [#onFailure].
+  /// Fails the store with a disk error encountered by the caller; see [#onFailure].
   public void fail(Throwable cause) {
     failures.report(cause);
   }
 
-  /// Fails the store because one of its checkpoints could not be taken or read: they share their
-  /// files. Running out of space or file descriptors says nothing about these files, and is
+  /// Fails the store after an error creating or reading a checkpoint, since checkpoints share the
+  /// store's files. Running out of disk space or file descriptors does not imply corruption and is
   /// ignored.
   public void checkpointFailed(RuntimeException cause) {
     switch (StorageFailure.kindOf(cause)) {
@@ -365,34 +365,35 @@ public final class MvccStore implements AutoCloseable {
     }
   }
 
-  /// Tells `listener` that tombstones wait for a commit in order to be purged. An idle applier then
-  /// commits an empty batch at its current index; a busy one can ignore this.
+  /// Registers a listener that is notified when a tombstone purge is waiting for a commit. An idle
+  /// applier should commit an empty batch at its current index; a busy one can ignore the
+  /// notification.
   public void onPurgeWaiting(Runnable listener) {
     purges.onWaiting(listener);
   }
 
-  /// Deletes what the compaction at `revision` has made unreadable: flushes the state, drops
-  /// history files, and purges tombstones as a part of the applier's next commits. Completes when
-  /// all of this is done.
+  /// Reclaims the data compacted at `revision`: flushes the state, drops history files, and purges
+  /// tombstones as part of the applier's next commits. The future completes when all three are
+  /// done.
   @CanIgnoreReturnValue
   public CompletableFuture<Void> compactPhysically(long revision) {
     Invariant.check(revision <= compacted, "%d is not compacted yet", revision);
     return files.compact();
   }
 
-  /// Starts to make everything committed so far durable, and does not wait.
+  /// Schedules a flush of all committed changes without waiting for it.
   public void flushSoon() {
     files.requestFlush();
   }
 
-  /// Makes everything committed so far durable and waits for it.
+  /// Flushes all committed changes, blocking until they are durable.
   public void flush() {
     await(files.flush());
   }
 
-  /// Rewrites all files without deleted rows, and waits for it. Reads and commits must continue in
-  /// the meantime, because the applier's commits do a part of the work, as in [#compactPhysically].
-  /// Ends early when the store is closed.
+  /// Rewrites all files to drop deleted rows, blocking until done or until the store is closed.
+  /// Reads and commits must continue meanwhile because, as with [#compactPhysically], part of the
+  /// work piggybacks on the applier's commits.
   public void defragment() {
     try {
       await(files.rewrite());
@@ -403,9 +404,9 @@ public final class MvccStore implements AutoCloseable {
     }
   }
 
-  /// Writes a durable copy of a published state into `directory`, which must not exist, as hard
-  /// links. [CheckpointFacts#inspect] returns which state that is. Must not be called on the thread
-  /// `apply`.
+  /// Creates a durable, hard-linked copy of a published state in `directory`, which must not exist.
+  /// Use [CheckpointFacts#inspect] to determine which state was captured. Must not be called on the
+  /// `apply` thread.
   public void checkpoint(Path directory) {
     try (ReadTxn txn = read()) {
       txn.pin().database().checkpoint(directory); // the caller decides whether a failure is fatal
@@ -423,7 +424,7 @@ public final class MvccStore implements AutoCloseable {
     }
   }
 
-  /// Computes a hash at `revision`, after it has checked that this revision can be read.
+  /// Checks that `revision` is readable and computes a hash at it.
   HashResult hash(long revision, Function<StoreHash, HashResult> scan) {
     return hashOnNewest(
         txn -> {
@@ -442,7 +443,7 @@ public final class MvccStore implements AutoCloseable {
     return hashOnNewest(txn -> new StoreHash(txn.pin().view(), txn.pin().state()).all());
   }
 
-  /// Runs a scan. If a compaction overtakes it, repeats the scan on a newer pin (mvcc-H2).
+  /// Runs a scan, retrying on a newer state if a concurrent compaction invalidates it (mvcc-H2).
   private <T> T hashOnNewest(Function<ReadTxn, T> scan) {
     while (true) {
       try (ReadTxn txn = read()) {
@@ -457,8 +458,8 @@ public final class MvccStore implements AutoCloseable {
     }
   }
 
-  /// Waits until all reads have ended, makes everything durable, and closes the store. The thread
-  /// `apply` must have stopped. After a failure nothing more is written.
+  /// Waits for open reads to finish, flushes, and closes the store. The `apply` thread must have
+  /// stopped. A failed store is not flushed.
   @Override
   public void close() {
     try {
@@ -470,8 +471,7 @@ public final class MvccStore implements AutoCloseable {
     }
   }
 
-  /// Closes the store as a crash would: changes that were not flushed are lost and will be
-  /// replayed.
+  /// Closes the store as if it had crashed. Unflushed changes are lost and will be replayed.
   void closeWithoutFlush() {
     if (closed) {
       return;

@@ -5,8 +5,8 @@ import io.kvorum.mvcc.rocks.StateView;
 import io.kvorum.mvcc.rocks.StoredRecord;
 import org.jspecify.annotations.Nullable;
 
-/// The newest record of each key, for the applier. It is looked up among the recently changed
-/// records, and otherwise in the applier's view (spec/mvcc.md §10). Owned by the thread `apply`.
+/// Looks up a key's latest record for the applier, checking the record cache before the applier's
+/// view (spec/mvcc.md §10). Confined to the `apply` thread.
 final class NewestRecords {
   private final StateView view;
   private final RecordHash hash;
@@ -18,14 +18,14 @@ final class NewestRecords {
     this.recent = recent;
   }
 
-  /// A key's newest record with its hash.
+  /// A key's latest record and its hash.
   ///
-  /// @param record live, a tombstone, or `null` if the key never existed or its tombstone was
-  ///   purged
+  /// @param record a live record, a tombstone, or `null` if the key never existed or its tombstone
+  ///   was purged
   record Newest(@Nullable StoredRecord record, long hash) {
     private static final Newest NONE = new Newest(null, 0);
 
-    /// The record if the key is live.
+    /// Returns the record if the key is live, otherwise `null`.
     @Nullable StoredRecord live() {
       return record != null && record.isLive() ? record : null;
     }
@@ -53,7 +53,7 @@ final class NewestRecords {
     return value == null ? null : StoredRecord.parse(value);
   }
 
-  /// Remembers the record that a change has made.
+  /// Caches a newly written record.
   void changed(byte[] key, StoredRecord record, long hashAfter) {
     recent.add(key, record, hashAfter);
   }

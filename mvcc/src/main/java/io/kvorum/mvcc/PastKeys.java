@@ -8,13 +8,13 @@ import io.kvorum.mvcc.rocks.StoredRecord;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/// The keys of a view as they were before a change. Every method may throw
-/// [io.kvorum.mvcc.rocks.HistoryGap] once a compaction has passed that change.
+/// The key space of a view as of an earlier revision. All methods can throw
+/// [io.kvorum.mvcc.rocks.HistoryGap] once that revision has been compacted.
 ///
-/// @param head the newest keys of the same view
-/// @param end the first change that is not visible; for a read at R, the end of revision R
-/// @param reached the end of the view's own history: the first revision that it does not contain
-/// @param newestDelete main revision of the view's newest delete
+/// @param head the current key space of the same view
+/// @param end the first revision that is not visible; for a read at R, the end of revision R
+/// @param reached the exclusive end of the view's history
+/// @param newestDelete the main revision of the view's latest delete
 record PastKeys(HeadKeys head, Revision end, Revision reached, long newestDelete)
     implements KeySpace {
 
@@ -48,8 +48,8 @@ record PastKeys(HeadKeys head, Revision end, Revision reached, long newestDelete
     return new PastRows(this, versions(), range);
   }
 
-  /// Either subtracts the keys that were created since then from the count at the head, or checks
-  /// for each key whether it was live. It chooses the way that scans fewer rows (spec/mvcc.md §5).
+  /// Either subtracts the keys created since the read revision from the current count, or checks
+  /// each key individually, whichever scans fewer rows (spec/mvcc.md §5).
   @Override
   public long count(KeyRange range) {
     long countAtHead = head.count(range);

@@ -8,22 +8,23 @@ import io.kvorum.mvcc.rocks.StoredRecord;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/// The live keys before a change. It merges `latest` and `deleted` in key order, and finds the
-/// version that each key had then (spec/mvcc.md §5).
+/// Iterates over the keys that were live at an earlier revision. Merges the `latest` and `deleted`
+/// column families in key order and resolves each key's version at that revision (spec/mvcc.md §5).
 ///
-/// A key that is in both is live: its tombstone was written early, for a revision that the view
-/// does not contain (decision 19).
+/// A key present in both is live: its tombstone was spilled for a revision that is not part of this
+/// view (decision 19).
 final class PastRows implements LiveRows {
   private static final byte[] NONE = {};
 
   private final RowCursor latest;
-  // Absent if nothing was deleted since then, because no tombstone can lead to a live version.
+  // Null if nothing was deleted since the read revision, since no tombstone can then lead to a live
+  // version.
   private final @Nullable RowCursor deleted;
   private final Versions versions;
   private final Revision end;
   private final Revision reached;
 
-  // The current keys of the two inputs, null at their end. They are kept so that each key is copied
+  // The current key of each cursor, or null once exhausted. Cached so that each key is copied only
   // once.
   private byte @Nullable [] latestKey;
   private byte @Nullable [] deletedKey;
@@ -71,7 +72,8 @@ final class PastRows implements LiveRows {
     return count;
   }
 
-  /// Moves to the next key of either family and returns its newest record; `null` at the end.
+  /// Advances to the next key in either column family and returns its latest record, or `null` at
+  /// the end.
   private @Nullable StoredRecord nextNewest() {
     byte[] live = latestKey;
     byte[] dead = deletedKey;

@@ -10,8 +10,8 @@ import java.util.NavigableMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 
-/// A published state that stays readable as long as it has users. Immutable, except for the number
-/// of users. The last user to release it closes the view.
+/// A reference-counted snapshot of a published state. It is otherwise immutable. Releasing the last
+/// reference closes the underlying view.
 final class Pin {
   private final StateRecord state;
   private final PinnedView view;
@@ -33,7 +33,8 @@ final class Pin {
     this.auth = auth;
   }
 
-  /// Adds a user. Returns false if the pin was released already; then a newer one must be taken.
+  /// Increments the reference count. Returns false if it has already dropped to zero, in which case
+  /// the caller must retry with a newer state.
   boolean retain() {
     int current = users.get();
     while (current > 0) {
@@ -59,7 +60,7 @@ final class Pin {
     return view;
   }
 
-  /// The database that contains the state.
+  /// Returns the database that holds this state.
   StateDb database() {
     return view.database();
   }

@@ -7,14 +7,14 @@ import io.kvorum.mvcc.rocks.StoredRecord;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/// Finds the live pair that a key had before a revision, for the events of watchers (spec/mvcc.md
-/// §6).
+/// Resolves the `prev_kv` of a watch event: the key's live key-value before the revision
+/// (spec/mvcc.md §6).
 final class PreviousPair {
   private PreviousPair() {}
 
-  /// @param next the record that the change has made; a creation has no previous pair
-  /// @param old the record that it has replaced. If the same revision had made that one, the record
-  ///   before it counts, because a watcher sees a revision as a whole
+  /// @param next the new record; a newly created key has no previous key-value
+  /// @param old the record it replaced. Records written in the same revision are skipped, because
+  ///   watchers see a revision atomically
   static Optional<KeyValue> of(
       HistoryTable history, ByteString key, StoredRecord next, @Nullable StoredRecord old) {
     if (next.version() == 1) {

@@ -1,10 +1,10 @@
 package io.kvorum.mvcc;
 
-/// Which parts of each key a range answer contains.
+/// Selects the fields that a range response includes for each key.
 public enum Projection {
   FULL,
   /// Everything except values and leases.
   KEYS_ONLY,
-  /// Only the number of keys. Limit, filters and order do not matter.
+  /// Only the key count. The limit, filters and sort order are ignored.
   COUNT_ONLY
 }

@@ -8,15 +8,14 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// Rows to be removed, which the thread `state-files` passes to the thread `apply` in slices; only
-/// `apply` may remove them. It contains at most one slice. The next one is offered when that one is
-/// done.
+/// Hands row deletions from the `state-files` thread to the `apply` thread, which is the only
+/// writer. Holds at most one slice; the next is offered only after the previous one completes.
 final class PurgeQueue implements AutoCloseable {
   private final Queue<Slice> slices = new ConcurrentLinkedQueue<>();
   private volatile Runnable wake = () -> {};
   private volatile boolean closed;
 
-  /// The rows to remove, and a future that completes when a committed batch has removed them.
+  /// A set of rows to delete, with a future that completes once the deletion is committed.
   static final class Slice {
     private final Consumer<ApplierView> removal;
     private final CompletableFuture<Void> done = new CompletableFuture<>();
@@ -25,7 +24,8 @@ final class PurgeQueue implements AutoCloseable {
       this.removal = removal;
     }
 
-    /// Removes the tombstones of these keys, if they are still below the compacted revision then.
+    /// Creates a slice that purges the tombstones of these keys, provided they are still below the
+    /// compacted revision when it runs.
     static Slice ofTombstones(List<byte[]> keys) {
       return new Slice(view -> keys.forEach(view.keys::purge));
     }
@@ -39,7 +39,7 @@ final class PurgeQueue implements AutoCloseable {
     }
   }
 
-  /// Sets the listener that is told when a slice waits for the next commit.
+  /// Sets the listener to notify when a slice is waiting for the next commit.
   void onWaiting(Runnable listener) {
     wake = listener;
   }
@@ -53,7 +53,7 @@ final class PurgeQueue implements AutoCloseable {
     }
   }
 
-  /// The waiting slice, which stays queued until [#finished(Slice)].
+  /// Returns the pending slice, which remains queued until [#finished(Slice)].
   @Nullable Slice peek() {
     return slices.peek();
   }

@@ -7,12 +7,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
 
-/// Returns a range in chunks, all at one revision, in key order. The chunks come from a pinned
-/// state ([ReadPoint#cursor]), or each from the newest state at its time ([ReadTxn#cursor]). Blocks
-/// that are read after the first [#CACHED_BYTES] do not stay in the block cache. Used by one thread
-/// at a time.
+/// Streams a range in chunks, in key order and at a single revision. Chunks are read either from a
+/// pinned state ([ReadPoint#cursor]) or each from the latest state ([ReadTxn#cursor]). Only the
+/// first [#CACHED_BYTES] populate the block cache. Not thread-safe.
 public final class RangeCursor {
-  /// A small part of the cache, but more than a page of keys.
+  /// A small fraction of the cache, but more than a typical page of results.
   static final long CACHED_BYTES = 4 << 20;
 
   private final RangeQuery query;
@@ -33,31 +32,32 @@ public final class RangeCursor {
     this.exhausted = rest.isEmpty() || query.projection() == Projection.COUNT_ONLY;
   }
 
-  /// Where the chunks are read from. The keys are always the same, whichever view contains them.
+  /// Provides the key space for each chunk. Its contents are the same regardless of the underlying
+  /// view.
   interface Source {
     <T> T reading(Caching caching, Function<KeySpace, T> body);
   }
 
-  /// Whether all keys up to the limit have been returned.
+  /// Returns whether all keys up to the limit have been returned.
   public boolean isExhausted() {
     return exhausted;
   }
 
-  /// Whether the limit has left out keys. Known once the cursor is exhausted.
+  /// Returns whether the limit truncated the result. Valid once the cursor is exhausted.
   public boolean more() {
     return cut;
   }
 
-  /// The number of live keys in the whole range, whatever the limit is. The few hundred keys at its
-  /// ends are counted one by one. Their blocks do not stay in the cache, because their values may
-  /// be large.
+  /// Returns the number of live keys in the whole range, ignoring the limit. A few hundred keys at
+  /// the range boundaries are scanned, without filling the block cache, since their values can be
+  /// large.
   public long count() {
     RangeQuery counting = RangeQuery.all(query.range()).withProjection(Projection.COUNT_ONLY);
     return source.reading(Caching.PASSED, keys -> RangeReader.read(keys, counting)).count();
   }
 
-  /// The next keys: at most `maxRows`, and no further ones after `maxBytes` are reached, but at
-  /// least one unless the cursor is exhausted.
+  /// Returns the next chunk, stopping at `maxRows` keys or once `maxBytes` is reached. The chunk is
+  /// empty only if the cursor is exhausted.
   public List<KeyValue> next(int maxRows, long maxBytes) {
     Invariant.check(maxRows > 0, "a chunk cannot have %d rows", maxRows);
     if (exhausted) {
@@ -85,7 +85,8 @@ public final class RangeCursor {
           rest = rest.after(ByteString.copyFrom(last));
           return chunk;
         }
-        // Loaded only here, because a value may be large, and the next chunk would load it again.
+        // Load the value only after the limit check: it can be large, and the next chunk would load
+        // it again.
         StoredRecord live = rows.record();
         last = rows.key();
         chunk.add(project(last, live));

@@ -2,11 +2,11 @@ package io.kvorum.mvcc;
 
 import io.kvorum.mvcc.rocks.StoredRecord;
 
-/// What a range request asks for, except the revision (etcd API: KV.Range).
+/// The parameters of a range request, excluding the revision (etcd API: KV.Range).
 ///
-/// @param limit most keys to return; 0 or less is no limit
-/// @param minModRevision keys outside of these four inclusive bounds are left out; 0 switches a
-///   bound off, a negative number does not
+/// @param limit the maximum number of keys to return; 0 or less means unlimited
+/// @param minModRevision the first of four inclusive revision filters; 0 disables a filter, but a
+///   negative value does not
 public record RangeQuery(
     KeyRange range,
     long limit,
@@ -18,7 +18,7 @@ public record RangeQuery(
     long maxCreateRevision,
     Projection projection) {
 
-  /// Every key of `range` with its value, in key order.
+  /// Returns a query for all key-values in `range`, in key order.
   public static RangeQuery all(KeyRange range) {
     return new RangeQuery(range, 0, SortOrder.NONE, SortTarget.KEY, 0, 0, 0, 0, Projection.FULL);
   }
@@ -72,7 +72,7 @@ public record RangeQuery(
         other);
   }
 
-  /// Whether one of the four bounds may leave keys out.
+  /// Returns whether any revision filter is set.
   public boolean isFiltered() {
     return minModRevision != 0
         || maxModRevision != 0
@@ -80,7 +80,7 @@ public record RangeQuery(
         || maxCreateRevision != 0;
   }
 
-  /// Whether a live record passes all four bounds.
+  /// Returns whether a live record matches all revision filters.
   boolean passes(StoredRecord live) {
     return (minModRevision == 0 || live.modMain() >= minModRevision)
         && (maxModRevision == 0 || live.modMain() <= maxModRevision)
@@ -88,7 +88,7 @@ public record RangeQuery(
         && (maxCreateRevision == 0 || live.createMain() <= maxCreateRevision);
   }
 
-  /// Whether the answer has the order in which keys are stored.
+  /// Returns whether results are requested in storage order.
   public boolean isInKeyOrder() {
     return target == SortTarget.KEY && order != SortOrder.DESCEND;
   }

@@ -10,8 +10,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.PriorityQueue;
 
-/// Answers one range query on one [KeySpace] (etcd API: KV.Range). It applies filters, then order,
-/// then limit, then projection. The count ignores all four.
+/// Executes a range query against a [KeySpace] (etcd API: KV.Range). Applies filters, sort order,
+/// limit and projection, in that order. None of them affects the count.
 final class RangeReader {
   private final KeySpace keys;
   private final RangeQuery query;
@@ -83,7 +83,7 @@ final class RangeReader {
     return query.limit() > 0 ? query.limit() : Long.MAX_VALUE;
   }
 
-  /// Sorts while it scans, and never keeps more keys than the limit.
+  /// Sorts during the scan, using a heap bounded by the limit.
   private RangeResult readSorted() {
     Comparator<KeyValue> order = order();
     PriorityQueue<KeyValue> best = new PriorityQueue<>(order.reversed());
@@ -117,13 +117,13 @@ final class RangeReader {
     return new RangeResult(List.of(kvs), candidates > limit(), count);
   }
 
-  /// A quirk of the API that clients may notice: without an explicit order, only the first limit +
-  /// 1 keys in key order are sorted.
+  /// A client-visible etcd quirk: without an explicit sort order, only the first limit + 1 keys in
+  /// key order are sorted.
   private boolean limitsBeforeSorting() {
     return query.order() == SortOrder.NONE && !query.isFiltered();
   }
 
-  /// Compares by the target, then by key, so that all members give the same answer.
+  /// Compares by the sort target, breaking ties by key so that all members return the same result.
   private Comparator<KeyValue> order() {
     Comparator<KeyValue> byTarget =
         switch (query.target()) {

@@ -2,10 +2,10 @@ package io.kvorum.mvcc;
 
 import java.util.List;
 
-/// The answer to a [RangeQuery].
+/// The result of a [RangeQuery].
 ///
-/// @param more whether the limit has left out keys that passed the filters
-/// @param count number of live keys in the whole range, whatever limit and filters have left out
+/// @param more whether the limit excluded keys that matched the filters
+/// @param count the number of live keys in the whole range, ignoring the limit and filters
 public record RangeResult(List<KeyValue> kvs, boolean more, long count) {
   public static final RangeResult EMPTY = new RangeResult(List.of(), false, 0);
 

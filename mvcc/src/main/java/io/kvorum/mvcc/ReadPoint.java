@@ -2,17 +2,17 @@ package io.kvorum.mvcc;
 
 import java.util.function.Function;
 
-/// The keys of a [ReadTxn] at its head, or at an earlier point. Valid while the transaction is
-/// open, and used by one thread at a time.
+/// A view of a [ReadTxn] at its current revision or an earlier one. Valid while the transaction is
+/// open. Not thread-safe.
 ///
-/// A read at an earlier point may throw [RevisionRefused] once a compaction has passed this point.
-/// A read at the head never does.
+/// Historical reads can throw [RevisionRefused] once their revision has been compacted. Reads at
+/// the current revision never do.
 public final class ReadPoint {
   private final ReadTxn txn;
   private final Function<Caching, KeySpace> keys;
   private final long revision;
 
-  /// @param revision reads are refused once this revision is compacted
+  /// @param revision reads fail once this revision is compacted
   ReadPoint(ReadTxn txn, Function<Caching, KeySpace> keys, long revision) {
     this.txn = txn;
     this.keys = keys;
@@ -23,13 +23,13 @@ public final class ReadPoint {
     return reading(Caching.KEPT, space -> RangeReader.read(space, query));
   }
 
-  /// The number of live keys in `range`.
+  /// Returns the number of live keys in `range`.
   public long count(KeyRange range) {
     return range(RangeQuery.all(range).withProjection(Projection.COUNT_ONLY)).count();
   }
 
-  /// Reads a range in key order, in chunks. This is for answers that are read twice and must not
-  /// change in between.
+  /// Streams a range in key order. Use this for responses that are read twice and must not change
+  /// between passes.
   public RangeCursor cursor(RangeQuery query) {
     return new RangeCursor(
         query,

@@ -15,16 +15,15 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// Reads one pinned state; later writes are invisible. Used by one thread at a time, and closed by
-/// the one that has opened it. It must be closed soon, because it keeps an old state of the
-/// database readable.
+/// A read-only transaction on a pinned state, isolated from later writes. Not thread-safe. Its
+/// owner must close it promptly, because it holds a database snapshot.
 ///
-/// Revisions below the published compacted revision are refused. A read that a compaction overtakes
-/// is refused, too, and never gives a wrong answer (mvcc-R1, mvcc-R2).
+/// Revisions below the published compacted revision are rejected. A read invalidated by a
+/// concurrent compaction fails rather than return incorrect data (mvcc-R1, mvcc-R2).
 public final class ReadTxn implements AutoCloseable {
   private final MvccStore store;
   private final Pin pin;
-  private @Nullable StateView limited; // null unless the reads have a limit
+  private @Nullable StateView limited; // null if reads are unlimited
   private boolean closed;
 
   ReadTxn(MvccStore store, Pin pin) {
@@ -32,8 +31,8 @@ public final class ReadTxn implements AutoCloseable {
     this.pin = pin;
   }
 
-  /// Limits the work of the following reads of keys and leases, taken together. They throw
-  /// [ReadLimit.Exceeded] when they need more.
+  /// Caps the total work of subsequent key and lease reads, which throw [ReadLimit.Exceeded] once
+  /// the limit is exceeded.
   public void limitTo(ReadLimit limit) {
     limited = pin.view().limitedTo(limit);
   }
@@ -42,18 +41,18 @@ public final class ReadTxn implements AutoCloseable {
     limited = null;
   }
 
-  /// The newest revision of the pinned state.
+  /// Returns the current revision of the pinned state.
   public long head() {
     return pin.state().head();
   }
 
-  /// The compacted revision that is published now. It may be newer than the pinned state.
+  /// Returns the latest published compacted revision, which can be newer than the pinned state.
   public long compacted() {
     return store.compactedRevision();
   }
 
-  /// The keys at `revision`. 0 or less means the head of the pinned state, which is never refused.
-  /// Throws [RevisionRefused].
+  /// Returns a view at `revision`. 0 or less selects the current revision of the pinned state,
+  /// which is always readable. Throws [RevisionRefused].
   public ReadPoint at(long revision) {
     checkOpen();
     if (revision > 0) {
@@ -62,8 +61,8 @@ public final class ReadTxn implements AutoCloseable {
     return new ReadPoint(this, caching -> keysAt(revision, caching), revision);
   }
 
-  /// The keys as they were right before a change. This may be between two changes of one revision.
-  /// Throws [RevisionRefused].
+  /// Returns a view of the state just before `change`, which can fall in the middle of a main
+  /// revision. Throws [RevisionRefused].
   public ReadPoint before(Revision change) {
     checkOpen();
     checkNotCompacted(change.main());
@@ -79,16 +78,15 @@ public final class ReadTxn implements AutoCloseable {
     return at(revision).range(query);
   }
 
-  /// The number of live keys in `range` at `revision`; see [#at].
+  /// Returns the number of live keys in `range` at `revision`; see [#at].
   public long count(KeyRange range, long revision) {
     return at(revision).count(range);
   }
 
-  /// Reads a range in key order, in chunks, at a revision that is fixed now; 0 or less means the
-  /// head. The cursor can be used after this transaction is closed, and pins nothing between
-  /// chunks: each chunk reads the same revision from the newest state (spec/mvcc.md §5). A slow
-  /// consumer therefore costs nothing, but is refused once a compaction has passed its revision.
-  /// Throws [RevisionRefused].
+  /// Streams a range in key order at a fixed revision; 0 or less selects the current revision. The
+  /// cursor can outlive this transaction and pins nothing between chunks: each chunk reads the same
+  /// revision from the latest state (spec/mvcc.md §5). A slow consumer therefore holds no
+  /// resources, but fails once its revision is compacted. Throws [RevisionRefused].
   public RangeCursor cursor(RangeQuery query, long revision) {
     if (revision > 0) {
       checkReadable(revision);
@@ -107,10 +105,10 @@ public final class ReadTxn implements AutoCloseable {
         });
   }
 
-  /// The changes from `fromRevision` on, in whole revisions: at most `maxRows` rows and about
-  /// `maxBytes` bytes, but at least one revision. Empty above the head, and where the next revision
-  /// is too large for a slice. Throws [RevisionRefused] if `fromRevision` is below the compacted
-  /// revision; the events *of* that revision are kept.
+  /// Reads whole revisions starting at `fromRevision`, up to `maxRows` rows and about `maxBytes`
+  /// bytes, but at least one revision. The slice is empty past the current revision, or if the next
+  /// revision is too large for a slice. Throws [RevisionRefused] if `fromRevision` is below the
+  /// compacted revision; events *at* the compacted revision are retained.
   public HistorySlice history(long fromRevision, int maxRows, long maxBytes) {
     checkOpen();
     checkNotCompacted(fromRevision);
@@ -122,20 +120,20 @@ public final class ReadTxn implements AutoCloseable {
     return slice;
   }
 
-  /// Returns what `decoder` makes of the auth records of the pinned state. It is called only for
-  /// the first reader of these records, and every caller must pass the same decoder.
+  /// Returns the auth records of the pinned state, decoded by `decoder`. The result is cached, so
+  /// all callers must pass the same decoder.
   public <T> T auth(Function<NavigableMap<ByteString, ByteString>, T> decoder) {
     checkOpen();
     return reporting(() -> pin.auth(decoder));
   }
 
-  /// Whether the lease exists.
+  /// Returns whether the lease exists.
   public boolean hasLease(long leaseId) {
     checkOpen();
     return LeaseTable.get(view(), leaseId) != null;
   }
 
-  /// Visits the keys that are attached to a lease, in key order.
+  /// Visits the keys attached to a lease, in key order.
   public void forEachAttached(long leaseId, Consumer<ByteString> visitor) {
     allAttached(
         leaseId,
@@ -145,32 +143,32 @@ public final class ReadTxn implements AutoCloseable {
         });
   }
 
-  /// Whether `condition` holds for every key that is attached to a lease.
+  /// Returns whether all keys attached to the lease match `condition`.
   public boolean allAttached(long leaseId, Predicate<ByteString> condition) {
     checkOpen();
     return LeaseTable.allAttached(
         view(), leaseId, key -> condition.test(UnsafeByteOperations.unsafeWrap(key)));
   }
 
-  /// The hash of the pairs that are live at `revision`; 0 or less means the head. Compactions do
-  /// not change it. If one overtakes the scan, the scan is repeated on a newer pin (mvcc-H2).
-  /// Throws [RevisionRefused], or [java.util.concurrent.CancellationException] if its thread is
-  /// interrupted.
+  /// Hashes the key-values that are live at `revision`; 0 or less selects the current revision. The
+  /// hash is independent of compaction, and the scan is retried on a newer state if a concurrent
+  /// compaction invalidates it (mvcc-H2). Throws [RevisionRefused], or
+  /// [java.util.concurrent.CancellationException] if interrupted.
   public HashResult hashKv(long revision) {
     checkOpen();
     long fixed = revision <= 0 ? head() : revision;
     return store.hash(fixed, hash -> hash.ofPairs(fixed));
   }
 
-  /// Like [#hashKv], but includes the events up to `revision` that can still be read. It therefore
-  /// depends on the compacted revision.
+  /// Like [#hashKv], but also covers the uncompacted events up to `revision`, so it depends on the
+  /// compacted revision.
   public HashResult hashWithEvents(long revision) {
     checkOpen();
     long fixed = revision <= 0 ? head() : revision;
     return store.hash(fixed, hash -> hash.withEvents(fixed));
   }
 
-  /// The hash of the whole store: keys, leases, auth and other replicated facts; never 0.
+  /// Hashes the entire store: keys, leases, auth and other replicated metadata. Never returns 0.
   public int hash() {
     checkOpen();
     return store.hash();
@@ -209,8 +207,8 @@ public final class ReadTxn implements AutoCloseable {
     }
   }
 
-  /// Runs a read. If history is missing, finds out whether a compaction has overtaken the read or
-  /// the disk has lost data.
+  /// Runs a read, attributing any missing history either to a concurrent compaction or to data
+  /// loss.
   <T> T guarded(long revision, Supplier<T> body) {
     try {
       return reporting(body);
@@ -220,8 +218,8 @@ public final class ReadTxn implements AutoCloseable {
     }
   }
 
-  /// Runs a read, and fails the store if a row cannot be decoded. RocksDB's own errors are reported
-  /// where they are caught, but the decoders do not know the database.
+  /// Runs a read, failing the store if a row cannot be decoded. RocksDB errors are reported where
+  /// they are caught, but the decoders have no reference to the database.
   <T> T reporting(Supplier<T> body) {
     try {
       return body.get();
@@ -230,7 +228,7 @@ public final class ReadTxn implements AutoCloseable {
     }
   }
 
-  /// Fails the store because history is missing that no compaction has removed.
+  /// Fails the store because uncompacted history is missing.
   StorageFailure lost(HistoryGap gap) {
     return pin.database().failed(StorageFailure.damaged("%s", String.valueOf(gap.getMessage())));
   }

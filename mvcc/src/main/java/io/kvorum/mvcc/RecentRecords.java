@@ -7,11 +7,11 @@ import java.nio.ByteOrder;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/// The records that were changed last, as bytes in a ring buffer. This makes no garbage, and leaves
-/// the garbage collector nothing to copy (decision 17). The thread `apply` adds records, any thread
-/// looks them up, and there is no lock.
+/// A lock-free cache of recently written records, serialized into a ring buffer so that it produces
+/// no garbage and gives the GC nothing to copy (decision 17). The `apply` thread is the only
+/// writer; any thread can read.
 ///
-/// If a record is not found, this says nothing about its key.
+/// A cache miss does not imply that the key is absent.
 final class RecentRecords {
   private static final VarHandle INT =
       MethodHandles.byteArrayViewVarHandle(int[].class, ByteOrder.LITTLE_ENDIAN);
@@ -31,8 +31,8 @@ final class RecentRecords {
   private final byte[] ring;
   private final long[] slots;
 
-  /// Everything below is written or being written; entries more than the capacity below are
-  /// overwritten.
+  /// The write position, including any write in progress. Entries more than one capacity behind it
+  /// have been overwritten.
   private long end;
 
   /// @param bytes capacity, rounded down to a power of two
@@ -41,20 +41,19 @@ final class RecentRecords {
         Math.toIntExact(Long.highestOneBit(Math.clamp(bytes, MIN_CAPACITY, Integer.MAX_VALUE)));
     this.ring = new byte[capacity];
     this.slots = new long[capacity / BYTES_PER_SLOT];
-    this.end = 2L * capacity; // so that the initial zeros of the slots count as overwritten
+    this.end = 2L * capacity; // makes the zero-initialized slots read as evicted
   }
 
-  /// A record with its [RecordHash].
+  /// A record and its hash; see [RecordHash].
   record Entry(StoredRecord record, long hash) {}
 
-  /// The newest record of a key, live or a tombstone, in the state with this head. `null` if it is
-  /// not found here.
+  /// Returns the key's latest record or tombstone as of revision `head`, or `null` on a cache miss.
   @Nullable StoredRecord find(byte[] key, long head) {
     Entry entry = find(key);
     return entry == null || entry.record().modMain() > head ? null : entry.record();
   }
 
-  /// The newest record that was added for a key, or `null`.
+  /// Returns the most recently cached record for a key, or `null`.
   @Nullable Entry find(byte[] key) {
     long position = (long) SLOT.getAcquire(slots, slot(key));
     if (isGone(position)) {
@@ -63,7 +62,7 @@ final class RecentRecords {
     int from = offset(position);
     int keyFrom = from + HEADER_BYTES;
     int recordFrom = keyFrom + key.length;
-    // From here on the writer may be overwriting these bytes, so each value may be invalid.
+    // The writer can overwrite these bytes concurrently, so any value read below may be garbage.
     if ((int) INT.get(ring, from) != key.length
         || recordFrom > ring.length
         || !Arrays.equals(ring, keyFrom, recordFrom, key, 0, key.length)) {
@@ -83,7 +82,7 @@ final class RecentRecords {
     return (long) END.getOpaque(this) - position > ring.length;
   }
 
-  /// Adds the record that a change has made. Thread `apply`.
+  /// Caches a newly written record. Must be called on the `apply` thread.
   void add(byte[] key, StoredRecord record, long hash) {
     int size = HEADER_BYTES + key.length + record.encodedSize();
     if (size > ring.length / LARGEST_SHARE) {
@@ -104,12 +103,12 @@ final class RecentRecords {
     SLOT.setRelease(slots, slot(key), position);
   }
 
-  /// Thread `apply`.
+  /// Must be called on the `apply` thread.
   void forget(byte[] key) {
     SLOT.setRelease(slots, slot(key), 0L);
   }
 
-  /// Removes all records. Thread `apply`.
+  /// Removes all records. Must be called on the `apply` thread.
   void clear() {
     announce(end + ring.length + 1);
   }

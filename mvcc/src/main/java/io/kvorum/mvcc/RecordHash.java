@@ -9,8 +9,8 @@ import java.util.zip.CRC32;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
-/// 64-bit hashes of what clients can see of a record or an event (spec/mvcc.md §7). They are added
-/// up, so their order does not matter. Used by one thread at a time.
+/// Computes 64-bit hashes of the client-visible fields of records and events (spec/mvcc.md §7).
+/// Hashes are combined by addition, so order does not matter. Not thread-safe.
 final class RecordHash {
   private static final VarHandle LONG =
       MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.BIG_ENDIAN);
@@ -26,14 +26,15 @@ final class RecordHash {
   private final CRC32 ieee = new CRC32();
   private byte[] scratch = new byte[256];
 
-  /// The finaliser of splitmix64.
+  /// The SplitMix64 finalizer.
   static long mix(long value) {
     long mixed = (value ^ (value >>> 30)) * 0xbf58476d1ce4e5b9L;
     mixed = (mixed ^ (mixed >>> 27)) * 0x94d049bb133111ebL;
     return mixed ^ (mixed >>> 31);
   }
 
-  /// The hash of a key's record; 0 for a tombstone or no record, so that absent keys add nothing.
+  /// Hashes a key's record. Returns 0 for a tombstone or `null`, so that absent keys do not affect
+  /// the sum.
   long of(byte[] key, @Nullable StoredRecord record) {
     if (record == null || !record.isLive()) {
       return 0;
@@ -47,7 +48,7 @@ final class RecordHash {
     return h64(size, record.bytes(), record.valueFrom(), record.valueSize());
   }
 
-  /// The hash of the event that an entry records.
+  /// Hashes the event in a history entry.
   long ofEvent(HistoryEntry entry) {
     if (entry.next().isLive()) {
       return mix(of(entry.key(), entry.next()) ^ mix(entry.sub() + 2L));
@@ -61,8 +62,8 @@ final class RecordHash {
     return h64(size, entry.key(), 0, 0);
   }
 
-  /// The hash of a row of another family (mvcc-H4). `family` makes equal rows of two families
-  /// differ.
+  /// Hashes a row from another column family (mvcc-H4). `family` distinguishes identical rows in
+  /// different column families.
   long ofRow(int family, byte[] key, byte[] value) {
     int size = append(key, startWith(family, key));
     return h64(size, value, 0, value.length);
@@ -99,7 +100,7 @@ final class RecordHash {
     return at + Long.BYTES;
   }
 
-  /// Hashes the first `size` bytes of the scratch area followed by a part of `tail`.
+  /// Hashes the first `size` bytes of the scratch buffer followed by a range of `tail`.
   private long h64(int size, byte[] tail, int from, int length) {
     castagnoli.reset();
     castagnoli.update(scratch, 0, size);

@@ -2,13 +2,13 @@ package io.kvorum.mvcc;
 
 import java.util.Comparator;
 
-/// A point in the order of all changes. `main` is the revision that clients see, one for each
-/// request that changes something; `sub` is the position of a change within the request.
+/// Identifies a change in the store's history. `main` is the client-visible revision, incremented
+/// once per modifying request; `sub` orders the changes within that request.
 public record Revision(long main, int sub) implements Comparable<Revision> {
   private static final Comparator<Revision> ORDER =
       Comparator.comparingLong(Revision::main).thenComparingInt(Revision::sub);
 
-  /// The end of main revision `last`: the first point after all its changes.
+  /// Returns the exclusive end of main revision `last`.
   static Revision endOf(long last) {
     return new Revision(last + 1, 0);
   }

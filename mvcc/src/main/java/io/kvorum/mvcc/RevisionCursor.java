@@ -5,18 +5,18 @@ import io.kvorum.mvcc.rocks.HistoryGap;
 import io.kvorum.mvcc.rocks.RevisionEntries;
 import java.util.Optional;
 
-/// The changes of one revision in sub order, read one by one, because there may be any number of
-/// them.
+/// Iterates over the changes in a single revision, which can be arbitrarily large, in sub revision
+/// order.
 ///
-/// All of them can be read until the cursor is closed, even if the revision is compacted meanwhile.
-/// The cursor keeps files and the database open, so it must be closed soon. Used by one thread at a
-/// time.
+/// The changes remain readable until the cursor is closed, even if the revision is compacted
+/// concurrently. The cursor holds files and the database open, so close it promptly. Not
+/// thread-safe.
 public final class RevisionCursor implements AutoCloseable {
   private final ReadTxn pinned;
   private final RevisionEntries entries;
   private final Previous previous;
 
-  /// Whether each change comes with the pair before it.
+  /// Whether changes include the previous key-value.
   public enum Previous {
     READ,
     LEFT_OUT
@@ -28,13 +28,14 @@ public final class RevisionCursor implements AutoCloseable {
     this.previous = previous;
   }
 
-  /// Opens the changes of `revision`, which must not be above the head of `pinned`. The cursor
-  /// closes `pinned` when it is closed itself, or at once when this throws [RevisionRefused].
+  /// Opens a cursor on `revision`, which must not exceed the current revision of `pinned`. Takes
+  /// ownership of `pinned`, closing it with the cursor, or immediately if this throws
+  /// [RevisionRefused].
   static RevisionCursor open(ReadTxn pinned, long revision, Previous previous) {
     RevisionCursor cursor =
         new RevisionCursor(pinned, pinned.pin().view().revision(revision), previous);
     try {
-      // Checked only here, because files that are dropped from here on stay readable.
+      // Check after opening the iterators: files dropped from this point on remain readable.
       pinned.checkNotCompacted(revision);
       return cursor;
     } catch (RevisionRefused refused) {
@@ -43,7 +44,7 @@ public final class RevisionCursor implements AutoCloseable {
     }
   }
 
-  /// The next change; none at the end.
+  /// Returns the next change, or empty at the end.
   public Optional<Change> next() {
     try {
       return pinned.reporting(this::read);

@@ -1,9 +1,9 @@
 package io.kvorum.mvcc;
 
-/// A read asked for a revision that is compacted or does not exist yet. This is an expected answer,
-/// so the exception has no stack trace.
+/// Thrown when a read requests a compacted or future revision. This is an expected condition, so no
+/// stack trace is captured.
 public final class RevisionRefused extends RuntimeException {
-  /// Why the revision cannot be read.
+  /// The reason the revision is unavailable.
   public enum Kind {
     COMPACTED,
     FUTURE
@@ -36,7 +36,7 @@ public final class RevisionRefused extends RuntimeException {
     return requested;
   }
 
-  /// The compacted revision at the time of the refusal.
+  /// Returns the compacted revision at the time of the read.
   public long compacted() {
     return compacted;
   }

@@ -1,8 +1,8 @@
 package io.kvorum.mvcc;
 
-/// Direction in which a range answer is sorted (etcd API: RangeRequest.SortOrder).
+/// The sort order of a range response (etcd API: RangeRequest.SortOrder).
 public enum SortOrder {
-  /// Key order. If the target is another field: ascending, with the limit applied before the sort.
+  /// Key order. With any other sort target, ascending, with the limit applied before sorting.
   NONE,
   ASCEND,
   DESCEND

@@ -1,6 +1,6 @@
 package io.kvorum.mvcc;
 
-/// The field a range answer is sorted by (etcd API: RangeRequest.SortTarget).
+/// The field to sort a range response by (etcd API: RangeRequest.SortTarget).
 public enum SortTarget {
   KEY,
   VERSION,

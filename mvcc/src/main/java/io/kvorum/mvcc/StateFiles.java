@@ -23,20 +23,21 @@ import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// Maintains the database files in the background: flushes them, drops old history and purges old
-/// tombstones (spec/mvcc.md §11). The thread `state-files` owns all fields except the listeners.
+/// Runs background database maintenance: flushes, dropping compacted history, and purging
+/// tombstones (spec/mvcc.md §11). All fields except the listeners are confined to the `state-files`
+/// thread.
 ///
-/// Every step may be late, partial or repeated. Only one order matters: history is dropped only
-/// after a flush has made the compacted revision durable. Each task uses the database that is in
-/// force when the task begins, and keeps it open. If another database is installed meanwhile, the
-/// task's results also hold for that one, because it is durable and later in the same log.
+/// Any step can be delayed, partial or repeated. The only ordering constraint is that history is
+/// dropped after a flush has made the compacted revision durable. Each task retains the database
+/// that is current when it starts. If another database is installed meanwhile, the task's results
+/// remain valid, because the new one is durable and further along the same log.
 final class StateFiles implements AutoCloseable {
   private static final long ERROR_POLL_SECONDS = 1;
   private static final int SLICE_ROWS = 1000;
   private static final long SLICE_BYTES = 4L << 20;
 
-  /// The most bytes of replaced values that the changes of one revision may keep when files are
-  /// rewritten.
+  /// The maximum size of the previous values that one revision's events can retain across a file
+  /// rewrite.
   private static final long MAX_REPLACED_BYTES = 1L << 20;
 
   private static final byte[] FIRST = {};
@@ -51,11 +52,11 @@ final class StateFiles implements AutoCloseable {
   private final AtomicBoolean flushRequested = new AtomicBoolean();
   private volatile long durableIndex;
   private long purgedBelow;
-  // Purges run one after the other. This future never fails.
+  // Serializes purges. Never completes exceptionally.
   private CompletableFuture<Void> purging = CompletableFuture.completedFuture(null);
 
-  /// @param newest returns the published state, retained for the caller
-  /// @param durableIndex the applied index of the store when it was opened
+  /// @param newest returns the published state, retained on behalf of the caller
+  /// @param durableIndex the store's applied index when it was opened
   StateFiles(PurgeQueue purges, Supplier<Pin> newest, FailureLatch failures, long durableIndex) {
     this.purges = purges;
     this.newest = newest;
@@ -66,7 +67,7 @@ final class StateFiles implements AutoCloseable {
             this::checkBackgroundErrors, ERROR_POLL_SECONDS, ERROR_POLL_SECONDS, TimeUnit.SECONDS);
   }
 
-  /// Without this, an idle store would not notice a failed compaction before its next write.
+  /// Polled so that an idle store detects a failed compaction before its next write.
   private void checkBackgroundErrors() {
     attempt(() -> onNewest((db, ignored) -> db.checkBackgroundErrors()), new CompletableFuture<>());
   }
@@ -79,7 +80,7 @@ final class StateFiles implements AutoCloseable {
     return durableIndex;
   }
 
-  /// Starts a flush soon. Several requests before that lead to one flush.
+  /// Schedules a flush. Pending requests are coalesced.
   void requestFlush() {
     if (flushRequested.compareAndSet(false, true)) {
       thread.execute(
@@ -103,14 +104,14 @@ final class StateFiles implements AutoCloseable {
     return done;
   }
 
-  /// Drops whole history files below the compacted revision, and purges tombstones below it.
+  /// Drops history files and purges tombstones below the compacted revision.
   CompletableFuture<Void> compact() {
     CompletableFuture<Void> done = new CompletableFuture<>();
     thread.execute(() -> attempt(() -> compactNow(done), done));
     return done;
   }
 
-  /// Rewrites all files, so that deleted rows take no space. This may take minutes.
+  /// Rewrites all files to reclaim the space used by deleted rows. Can take minutes.
   CompletableFuture<Void> rewrite() {
     CompletableFuture<Void> done = new CompletableFuture<>();
     after(
@@ -130,16 +131,15 @@ final class StateFiles implements AutoCloseable {
     return done;
   }
 
-  /// Whether the changes of the compacted revision have removed or replaced more than a few values.
-  /// These changes are kept for a watcher that begins there, and with them the values that they
-  /// replaced.
+  /// Returns whether the events at the compacted revision carry a large amount of previous values.
+  /// These events are retained for watchers that start at that revision.
   private boolean replacedMuch(StateRecord durable) {
     List<HistoryEntry> first = eventsOf(durable.compacted(), 0, 1);
     return !first.isEmpty() && durable.historyBase() - first.getFirst().cum() > MAX_REPLACED_BYTES;
   }
 
-  /// Removes the replaced values from the changes of the compacted revision, beginning with number
-  /// `sub`, and then rewrites all files.
+  /// Strips the previous values from the events at the compacted revision, starting at sub revision
+  /// `sub`, then rewrites all files.
   private void lighten(int sub, StateRecord durable, CompletableFuture<Void> done) {
     List<HistoryEntry> events = eventsOf(durable.compacted(), sub, SLICE_ROWS);
     if (events.isEmpty()) {
@@ -159,8 +159,8 @@ final class StateFiles implements AutoCloseable {
     purges.offer(slice);
   }
 
-  /// Rewrites all files after the next commit. Files keep everything that the published state can
-  /// read, so rows that were removed before can only be left out after that commit.
+  /// Rewrites all files after the next commit. RocksDB retains everything visible to the published
+  /// snapshot, so rows deleted earlier can only be dropped after that commit.
   private void rewriteAfterCommit(CompletableFuture<Void> done) {
     Slice nothing = new Slice(ignored -> {});
     after(
@@ -195,8 +195,8 @@ final class StateFiles implements AutoCloseable {
     return events;
   }
 
-  /// The durable database of another store was installed. Nobody knows yet which of its rows can be
-  /// deleted, so this starts a compaction.
+  /// Called after another member's checkpoint is installed. Starts a compaction, since it is
+  /// unknown which of its rows are obsolete.
   void installed() {
     thread.execute(
         () -> {
@@ -206,7 +206,7 @@ final class StateFiles implements AutoCloseable {
         });
   }
 
-  /// Closes a database that was replaced, once its last user has released it.
+  /// Closes a replaced database once its last reference is released.
   CompletableFuture<Void> retire(StateDb replaced) {
     return replaced.closeLater(thread);
   }
@@ -224,8 +224,8 @@ final class StateFiles implements AutoCloseable {
     onNewest(this::flush);
   }
 
-  /// Runs a task on the newest state's database. The database stays open, but no state is pinned,
-  /// because a pinned state would prevent the removal of deleted rows.
+  /// Runs a task on the current database. Retains the database but not the state, since a pinned
+  /// snapshot would prevent deleted rows from being dropped.
   private void onNewest(BiConsumer<StateDb, StateRecord> task) {
     Pin pin = newest.get();
     StateDb db = pin.database();
@@ -238,7 +238,7 @@ final class StateFiles implements AutoCloseable {
     }
   }
 
-  /// Makes a state durable, and returns it.
+  /// Flushes the database and returns `state`, which is now durable.
   @CanIgnoreReturnValue
   private StateRecord flush(StateDb db, StateRecord state) {
     db.flush();
@@ -273,8 +273,8 @@ final class StateFiles implements AutoCloseable {
     }
   }
 
-  /// Offers the next tombstones to purge, at or after `from`, to the applier, and continues when
-  /// they are gone.
+  /// Hands the applier the next batch of tombstones at or after `from`, and continues once they are
+  /// purged.
   private void purgeFrom(byte[] from, long compacted, CompletableFuture<Void> done) {
     List<byte[]> dead = deadKeys(from, compacted);
     if (dead.isEmpty()) {
@@ -288,7 +288,8 @@ final class StateFiles implements AutoCloseable {
     purges.offer(slice);
   }
 
-  /// Runs `next` on this thread once `before` is done. If `before` fails, `done` fails, too.
+  /// Runs `next` on the maintenance thread once `before` completes. If `before` fails, so does
+  /// `done`.
   private void after(CompletableFuture<Void> before, CompletableFuture<Void> done, Runnable next) {
     before
         .whenCompleteAsync(
@@ -303,7 +304,7 @@ final class StateFiles implements AutoCloseable {
         .exceptionally(refused -> fail(done, refused));
   }
 
-  /// The thread accepts no more work, because the store is closing.
+  /// Handles a task that the executor rejected because the store is closing.
   private static @Nullable Void fail(CompletableFuture<Void> done, Throwable refused) {
     done.completeExceptionally(refused);
     return null;
@@ -325,7 +326,7 @@ final class StateFiles implements AutoCloseable {
     return dead;
   }
 
-  /// Waits for the running task, and starts no other.
+  /// Waits for the running task to finish and starts no more.
   @Override
   public void close() {
     thread.close();

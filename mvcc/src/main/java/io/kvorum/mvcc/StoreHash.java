@@ -13,12 +13,11 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CancellationException;
 
-/// Computes hashes of one state (spec/mvcc.md §7), with one scan of `latest` and one of history.
-/// They include only what the API can see, so they do not depend on what each member has already
-/// dropped or purged (mvcc-H1).
+/// Computes hashes of a state (spec/mvcc.md §7) with one scan of the `latest` column family and one
+/// of history. Hashes cover only client-visible data, so they are independent of what each member
+/// has dropped or purged (mvcc-H1).
 ///
-/// A scan takes as long as reading everything. It therefore ends with a [CancellationException] if
-/// its thread is interrupted.
+/// These are full scans, so they are interruptible and throw [CancellationException] on interrupt.
 final class StoreHash {
   private static final long EVENTS_SALT = 0x51ed270bL;
   private static final byte[] FIRST = {};
@@ -34,20 +33,19 @@ final class StoreHash {
     this.state = state;
   }
 
-  /// The hash of the pairs that are live at `revision`, which must be in `[compacted, head]`. May
+  /// Hashes the key-values that are live at `revision`, which must be in `[compacted, head]`. Can
   /// throw [io.kvorum.mvcc.rocks.HistoryGap].
   HashResult ofPairs(long revision) {
     long combined = RecordHash.mix(live(revision) ^ RecordHash.mix(revision));
     return new HashResult(fold(combined), state.compacted(), revision);
   }
 
-  /// The hash of these pairs and of all events up to `revision` that are not compacted. May throw
-  /// the same.
+  /// Like [#ofPairs], but also covers all uncompacted events up to `revision`.
   HashResult withEvents(long revision) {
     return new HashResult(fold(pairsAndEvents(revision)), state.compacted(), revision);
   }
 
-  /// The hash of the whole store (mvcc-H4).
+  /// Hashes the entire store (mvcc-H4).
   int all() {
     long facts = 0;
     for (int i = 0; i < FACTS.size(); i++) {
@@ -69,7 +67,8 @@ final class StoreHash {
         ^ RecordHash.mix(31 * revision + compacted);
   }
 
-  /// The sum over the pairs live at `revision`: the sum over the newest pairs, minus later changes.
+  /// Sums the hashes of the key-values live at `revision`, by summing the current ones and undoing
+  /// later changes.
   private long live(long revision) {
     long live = sumOfLatest();
     try (HistoryScan scan = new HistoryTable(view).scan(revision + 1, state.head())) {

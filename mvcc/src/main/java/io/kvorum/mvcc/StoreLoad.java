@@ -11,14 +11,14 @@ import io.kvorum.mvcc.rocks.StoredRecord;
 import java.nio.file.Path;
 import java.util.NavigableSet;
 
-/// Fills a new store with the keys of another one: first the pairs of its compacted revision, then
-/// every later change in its order (spec/mvcc.md §11.6).
+/// Bulk-loads a new store from another store's data: first the key-values at its compacted
+/// revision, then all later changes in order (spec/mvcc.md §11.6).
 ///
-/// The same code makes these changes and those of commands, so the store counts and hashes like one
-/// that has applied the same history. Only the way into the database is shorter. Used by one
-/// thread.
+/// Changes go through the same code as regular commands, so the counters and hashes match those of
+/// a store that applied the same history. Only the write path into RocksDB differs. Not
+/// thread-safe.
 public final class StoreLoad implements AutoCloseable {
-  private static final long OTHER_BYTES = 32 << 20; // of the heap that everything else needs
+  private static final long OTHER_BYTES = 32 << 20; // heap left for everything else
   private static final long FEWEST_BYTES = 1 << 20;
   private static final long FIRST_ENTRY = 2;
 
@@ -31,9 +31,9 @@ public final class StoreLoad implements AutoCloseable {
   private boolean isFinished;
 
   /// @param directory must not contain a store
-  /// @param compacted the compacted revision with which the store begins; −1 for none
-  /// @param spread some of the keys that will be there, one in about 500. They divide the store
-  ///   into the blocks in which it counts its keys
+  /// @param compacted the initial compacted revision, or −1 for none
+  /// @param spread a sample of about one in 500 keys, used as the boundaries of the key count
+  ///   blocks
   public StoreLoad(
       Path directory, StoreOptions options, long compacted, NavigableSet<byte[]> spread) {
     this(
@@ -59,26 +59,26 @@ public final class StoreLoad implements AutoCloseable {
         new KeyChanges(
             rows,
             blocks,
-            new NewestRecords(rows, hash, new RecentRecords(0)), // `rows` has them in memory
+            new NewestRecords(rows, hash, new RecentRecords(0)), // `rows` already caches them
             hash,
             totals);
     totals.compacted = compacted;
     totals.head = Math.max(totals.head, compacted);
     if (compacted >= FIRST_ENTRY) {
-      // History must not begin with a gap, and the events of this revision may be gone. Nobody can
-      // watch the empty key.
+      // History must not start with a gap, and this revision's events may be gone. Use the empty
+      // key, which cannot be watched, as a placeholder.
       keys.restoreDelete(ByteString.EMPTY, compacted);
     }
   }
 
-  /// Adds a pair that was live at the compacted revision, with its revisions and its version. A
-  /// later one of the same key replaces it.
+  /// Restores a key-value that was live at the compacted revision, preserving its revisions and
+  /// version. A later call for the same key overwrites it.
   public void keep(KeyValue pair) {
     checkKept(pair.modRevision());
     keys.restore(pair);
   }
 
-  /// Removes a key that was deleted at `revision`, and keeps the event if that is the compacted
+  /// Removes a key that was deleted at `revision`, retaining the event if that is the compacted
   /// revision.
   public void keepDelete(ByteString key, long revision) {
     checkKept(revision);
@@ -88,20 +88,20 @@ public final class StoreLoad implements AutoCloseable {
   private void checkKept(long revision) {
     Invariant.check(
         revision <= totals.compacted && totals.head == Math.max(1, totals.compacted),
-        "revision %d cannot be kept after revision %d",
+        "revision %d cannot be restored after revision %d",
         revision,
         totals.head);
   }
 
-  /// Makes a put again. Returns the new pair.
+  /// Replays a put and returns the new key-value.
   ///
-  /// @param at after all changes so far, without a gap
+  /// @param at must immediately follow the previous change
   public KeyValue put(Revision at, ByteString key, ByteString value, long lease) {
     totals.head = at.main();
     return KeyValue.of(key, keys.put(key.toByteArray(), value, lease, at).next());
   }
 
-  /// Makes a delete again. Returns whether the key was live.
+  /// Replays a delete and returns whether the key was live.
   ///
   /// @param at as for [#put]
   public boolean delete(Revision at, ByteString key) {
@@ -113,7 +113,7 @@ public final class StoreLoad implements AutoCloseable {
     return live != null;
   }
 
-  /// Completes the store durably, and opens it. It has applied no log entry.
+  /// Makes the store durable and opens it, with no log entries applied.
   public MvccStore finish() {
     MetaTable.putState(rows, totals.toRecord(0, 0));
     blocks.store(rows);
@@ -124,7 +124,7 @@ public final class StoreLoad implements AutoCloseable {
     return store;
   }
 
-  /// Closes the database, unless it belongs to a store by now.
+  /// Closes the database, unless [#finish] has transferred it to a store.
   @Override
   public void close() {
     if (!isFinished) {

@@ -4,15 +4,16 @@ import io.kvorum.mvcc.rocks.BlockLedger;
 import io.kvorum.mvcc.rocks.StateBatch;
 import java.nio.file.Path;
 
-/// The limits and directories of a [MvccStore]. They affect speed and memory, never an answer.
+/// Options for an [MvccStore]. They affect performance and memory usage, never results.
 ///
-/// @param nativeBudgetBytes native memory for block cache and memtables together
-/// @param flushBytes written bytes after which the state is flushed, so that the Raft log can drop
-///   its prefix and a restart has little to replay
-/// @param recentRecordsBytes heap for the records that were changed last, which saves point reads
-/// @param earlyBytes changed bytes of one batch after which rows are written early (decision 19)
-/// @param nativeLibraryDirectory where RocksDB's native library is unpacked
-/// @param blockTarget keys per counted block; part of the format, other values are for tests
+/// @param nativeBudgetBytes the native memory shared by the block cache and memtables
+/// @param flushBytes the number of bytes written that triggers a flush, which lets the Raft log
+///   drop its prefix and bounds replay on restart
+/// @param recentRecordsBytes the heap size of the record cache, which avoids point lookups
+/// @param earlyBytes the batch size above which rows are spilled to the database (decision 19)
+/// @param nativeLibraryDirectory the directory to extract RocksDB's native library to
+/// @param blockTarget the target number of keys per count block; part of the format, so only tests
+///   override it
 public record StoreOptions(
     long nativeBudgetBytes,
     long flushBytes,
@@ -25,8 +26,8 @@ public record StoreOptions(
   private static final long RECENT_RECORDS_BYTES = 16L << 20;
   private static final long EARLY_BYTES = 1L << 20;
 
-  /// How many neighbouring removals become one range. Tests that write early after a few bytes use
-  /// fewer.
+  /// Returns the minimum number of adjacent deletes to coalesce into a range tombstone. It is lower
+  /// in tests that use a tiny spill threshold.
   int shortestRemovedRun() {
     return Math.clamp(earlyBytes >> 13, 2, StateBatch.SHORTEST_RUN);
   }

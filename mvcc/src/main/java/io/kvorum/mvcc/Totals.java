@@ -3,7 +3,8 @@ package io.kvorum.mvcc;
 import io.kvorum.invariant.Invariant;
 import io.kvorum.mvcc.rocks.StateRecord;
 
-/// The counters of `state` while a batch is applied. Owned by the thread `apply`.
+/// A mutable copy of the [StateRecord] counters, updated while a batch is applied. Confined to the
+/// `apply` thread.
 final class Totals {
   long head;
   long compacted;
@@ -19,7 +20,7 @@ final class Totals {
     reset(state);
   }
 
-  /// Returns to the state that was written last.
+  /// Resets the counters to the last written state.
   void reset(StateRecord state) {
     head = state.head();
     compacted = state.compacted();
@@ -34,8 +35,8 @@ final class Totals {
 
   StateRecord toRecord(long appliedIndex, long appliedTerm) {
     Invariant.check(
-        compacted <= head, "compacted revision %d is above the head %d", compacted, head);
-    Invariant.check(liveKeys >= 0, "the number of live keys fell to %d", liveKeys);
+        compacted <= head, "compacted revision %d exceeds current revision %d", compacted, head);
+    Invariant.check(liveKeys >= 0, "negative live key count: %d", liveKeys);
     return new StateRecord(
         appliedIndex,
         appliedTerm,

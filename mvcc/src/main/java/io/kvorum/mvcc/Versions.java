@@ -8,12 +8,12 @@ import io.kvorum.mvcc.rocks.StoredRecord.Target;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/// Finds older versions of a key, by following its chain from the newest record (spec/mvcc.md §3,
-/// §5).
+/// Finds older versions of a key by walking its version chain from the latest record (spec/mvcc.md
+/// §3, §5).
 ///
-/// An entry is read only if it is not before the end of what is asked for (mvcc-K4). A read at R ≥
-/// C therefore needs nothing that a compaction may have deleted, and no history at all for a key
-/// that has not changed since R. A missing entry throws [io.kvorum.mvcc.rocks.HistoryGap].
+/// Only entries at or after the end of the requested revision are read (mvcc-K4). A read at R ≥ C
+/// therefore never needs compacted data, and needs no history at all for a key unchanged since R.
+/// Throws [io.kvorum.mvcc.rocks.HistoryGap] if an entry is missing.
 final class Versions {
   private final HistoryTable history;
 
@@ -21,7 +21,7 @@ final class Versions {
     this.history = history;
   }
 
-  /// The live record of `key` before the change `end`, or `null` if the key was not live then.
+  /// Returns the live record of `key` just before `end`, or `null` if the key was not live.
   @Nullable StoredRecord at(byte[] key, StoredRecord newest, Revision end) {
     StoredRecord record = newest;
     Hops hops = new Hops(newest.ordinal());
@@ -33,11 +33,12 @@ final class Versions {
       hops.count(record, older, end);
       record = older;
     }
-    // A history row also holds the next version, which no reader accounts for.
+    // Detach from the history row, which also holds the next version; readers do not account for
+    // that memory.
     return record.isLive() ? record.detached() : null;
   }
 
-  /// Whether `key` was live before the change `end`. Skips whole generations.
+  /// Returns whether `key` was live just before `end`. Skips entire generations.
   boolean isAliveAt(byte[] key, StoredRecord newest, Revision end) {
     StoredRecord record = newest;
     Hops hops = new Hops(newest.ordinal());
@@ -59,8 +60,8 @@ final class Versions {
     return end.isAtOrBefore(record.modMain(), record.modSub());
   }
 
-  /// The entry of the record's creation or of its farthest usable pointer, whichever is earlier.
-  /// Neither is before `end`.
+  /// Returns the entry for the record's creation or for its farthest usable skip pointer, whichever
+  /// is earlier. Neither precedes `end`.
   private HistoryEntry beforeCreation(byte[] key, StoredRecord record, Revision end) {
     Target target = record.farthest(end.main(), end.sub());
     boolean isEarlier =
@@ -76,8 +77,8 @@ final class Versions {
     return entry;
   }
 
-  /// Checks that a search ends: ordinals must fall with every further hop, and there are no more
-  /// hops than mvcc-K5 allows.
+  /// Asserts that a search terminates: ordinals must decrease with each hop, and the hop count must
+  /// stay within the bound in mvcc-K5.
   private static final class Hops {
     private final int bound;
     private int taken;

@@ -10,11 +10,11 @@ import java.util.Optional;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/// The changes of one command. All of them get the same main revision, and keep the order in which
-/// they are made.
+/// The write transaction for one command. Its changes share a main revision and are ordered as they
+/// were made.
 ///
-/// Reads see all earlier changes, including those of this command. Owned by the thread `apply`. It
-/// must be ended exactly once, before the [ApplyBatch] can continue.
+/// Reads see all earlier writes, including the transaction's own. Confined to the `apply` thread.
+/// [#end] must be called exactly once before the [ApplyBatch] can continue.
 public final class WriteTxn {
   private final ApplyBatch batch;
   private final KeyChanges keys;
@@ -28,20 +28,20 @@ public final class WriteTxn {
     this.revision = revision;
   }
 
-  /// Reads a range. Revision 0 includes this command's own changes. An explicit revision is read
-  /// from the past and never includes them, even if it is the head (spec/mvcc.md §4). A negative
-  /// revision is compared as it is, and then means the newest one (a quirk of the API inside
-  /// transactions).
+  /// Reads a range. Revision 0 includes this transaction's own writes. An explicit revision is a
+  /// historical read and never includes them, even if it is the current revision (spec/mvcc.md §4).
+  /// A negative revision is range-checked as is and then treated as the latest (an etcd quirk
+  /// inside transactions).
   ///
-  /// Throws [RevisionRefused] for a revision that is compacted, or above the head before this
-  /// command.
+  /// Throws [RevisionRefused] if the revision is compacted or exceeds the revision at the start of
+  /// this transaction.
   public RangeResult range(RangeQuery query, long atRevision) {
     Revision end = rangeEnd(atRevision);
     KeySpace space = atRevision <= 0 ? batch.headKeys() : batch.pastKeys(end, nextRevision());
     return batch.read(() -> RangeReader.read(space, query));
   }
 
-  /// Reads the newest keys of a range in chunks, including this command's own changes.
+  /// Streams the current keys in a range, including this transaction's own writes.
   public RangeCursor cursor(RangeQuery query) {
     return new RangeCursor(
         query,
@@ -54,8 +54,9 @@ public final class WriteTxn {
         });
   }
 
-  /// The first change that [#range] at this revision does not see now. After the batch is
-  /// committed, a read [ReadTxn#before] this change gives the same answer. Throws as [#range] does.
+  /// Returns the first change that is currently invisible to [#range] at this revision. Once the
+  /// batch is committed, passing it to [ReadTxn#before] reproduces the same result. Throws like
+  /// [#range].
   public Revision rangeEnd(long atRevision) {
     checkOpen();
     if (atRevision != 0) {
@@ -64,14 +65,14 @@ public final class WriteTxn {
     return atRevision <= 0 ? nextRevision() : Revision.endOf(atRevision);
   }
 
-  /// The live pair of a key, including this command's own changes.
+  /// Returns a key's live key-value, including this transaction's own writes.
   public Optional<KeyValue> get(ByteString key) {
     checkOpen();
     StoredRecord live = keys.live(key);
     return live == null ? Optional.empty() : Optional.of(KeyValue.of(key, live));
   }
 
-  /// The main revision of this command's changes.
+  /// Returns the main revision of this transaction's changes.
   public long revision() {
     return revision;
   }
@@ -80,8 +81,8 @@ public final class WriteTxn {
     return changes > 0;
   }
 
-  /// Puts a key and attaches it to `lease`, or to no lease if that is 0. Returns the live pair that
-  /// it has replaced.
+  /// Puts a key and attaches it to `lease`, or to none if that is 0. Returns the previous
+  /// key-value, if any.
   public Optional<KeyValue> put(ByteString key, ByteString value, long lease) {
     checkOpen();
     byte[] own = key.toByteArray();
@@ -93,7 +94,8 @@ public final class WriteTxn {
         : Optional.empty();
   }
 
-  /// Deletes the live keys of a range, ascending. `withPrevious` asks for the removed pairs.
+  /// Deletes the live keys in a range, in ascending order. The result includes the deleted
+  /// key-values if `withPrevious` is set.
   public DeleteResult deleteRange(KeyRange range, boolean withPrevious) {
     checkOpen();
     List<KeyValue> previous = new ArrayList<>();
@@ -109,7 +111,7 @@ public final class WriteTxn {
     return new DeleteResult(changes - before, previous);
   }
 
-  /// Deletes the keys attached to a lease, ascending.
+  /// Deletes the keys attached to a lease, in ascending order.
   public void deleteAttached(long lease) {
     checkOpen();
     deleteAll(LiveKeySlices.attachedTo(lease), null);
@@ -142,7 +144,8 @@ public final class WriteTxn {
     batch.changed(change);
   }
 
-  /// Ends the command. Returns the head, which is a new one if the command has changed anything.
+  /// Ends the transaction and returns the current revision, which has advanced if anything was
+  /// modified.
   public long end() {
     checkOpen();
     ended = true;

@@ -11,7 +11,7 @@ import java.util.HashSet;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
-/// Checks the rules 2.1, 2.5 and 2.7 of the house style, as far as class files show them.
+/// Enforces style rules 2.1, 2.5 and 2.7, where they can be checked from bytecode.
 class ArchitectureTest {
   private static final String ROCKS = "io.kvorum.mvcc.rocks..";
 

@@ -11,8 +11,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Readers decode the auth records of a state. This must happen once for all states with the same
-/// records, and never give those of another state.
+/// Checks that auth records are decoded once for all states that share them, and that a reader
+/// never sees another state's records.
 class AuthRecordsTest {
   private static final ByteString ALICE = ByteString.copyFromUtf8("alice");
   private static final ByteString BOB = ByteString.copyFromUtf8("bob");

@@ -21,8 +21,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Tests compaction: what it refuses at once, and what it removes from the files later
-/// (spec/mvcc.md §4, §11 and the rows of spec/mvcc.md §12 about them).
+/// Tests logical and physical compaction (spec/mvcc.md §4, §11 and the compaction cases in
+/// spec/mvcc.md §12).
 class CompactionTest {
   private static final int VALUES = 40;
   private static final int VALUE_BYTES = 100_000;
@@ -242,8 +242,8 @@ class CompactionTest {
     assertCompacted(() -> store.hashKv(2));
   }
 
-  /// The hash of the compacted revision does not change either, as in etcd, and no hash depends on
-  /// tombstones that are left.
+  /// As in etcd, the hash at the compacted revision is also unchanged, and leftover tombstones
+  /// affect no hash.
   @Test
   void hashes_compactedUpToAPutOrADelete_stayTheSame() {
     store.put("a", "1");
@@ -303,14 +303,14 @@ class CompactionTest {
 
     store.compact(3);
 
-    // Entries 2 and 3 cost 64 + 1 + 5 and 64 + 1 + 7 + 5, the live key 64 + 1 + 7. The size is half
-    // of the sum, but at least the cost of what is live. 16 less are counted for each live key.
+    // Entries 2 and 3 cost 64 + 1 + 5 and 64 + 1 + 7 + 5, and the live key 64 + 1 + 7. The size is
+    // half the sum, but at least the live cost, minus 16 per live key.
     assertThat(full).isEqualTo((72 + 70 + 77) / 2 - 16);
     assertThat(store.store().sizeBytes()).isEqualTo(72 - 16);
   }
 
-  /// The events of the compacted revision stay for a watcher that starts there. Here they contain
-  /// the previous values of all keys.
+  /// The events of the compacted revision are retained for watchers that start there. Here they
+  /// hold the previous values of all keys.
   @Test
   void everythingDeletedAndCompacted_defragmentedOnce_takesNoSpace() {
     putLargeValues("a-%d"::formatted);
@@ -338,7 +338,7 @@ class CompactionTest {
     assertThat(store.store().fileBytes()).isLessThan(VALUE_BYTES);
   }
 
-  /// Writes random values, which cannot be compressed.
+  /// Writes random, incompressible values.
   private void putLargeValues(IntFunction<String> key) {
     SplittableRandom random = new SplittableRandom(13);
     byte[] value = new byte[VALUE_BYTES];
@@ -413,7 +413,7 @@ class CompactionTest {
     assertThat(done).succeedsWithin(Duration.ofMinutes(1));
   }
 
-  /// Moves all history so far into a table file below level 0. Only such files can be dropped.
+  /// Moves the history into an SST file below level 0, since only those files can be dropped.
   private void closeHistoryFile() {
     store.store().flush();
     store.store().database().rewriteFiles();

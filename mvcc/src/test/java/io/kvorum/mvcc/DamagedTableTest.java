@@ -20,7 +20,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Flips a bit in table files, and checks that the store reports it whoever finds it (decision 41).
+/// Flips a bit in SST files and checks that the store reports the corruption, whichever operation
+/// detects it (decision 41).
 class DamagedTableTest {
   private static final String VALUE = "this value gets damaged";
 
@@ -33,12 +34,12 @@ class DamagedTableTest {
   @BeforeEach
   void openDamaged() throws IOException {
     try (TestStore intact = TestStore.in(database())) {
-      // Merging two overlapping files leaves one that RocksDB does not rewrite by itself.
+      // Merging two overlapping files yields one that RocksDB will not compact automatically.
       intact.put("a", "first");
       intact.put("z", "last");
       intact.defragment();
       damagedRevision = intact.put("m", VALUE).getFirst().revision();
-      intact.put("large", "v".repeat(100_000)); // what a start reads is in other blocks
+      intact.put("large", "v".repeat(100_000)); // keeps the rows read at startup in other blocks
       intact.put("z", "last");
       intact.defragment();
     }
@@ -105,7 +106,7 @@ class DamagedTableTest {
 
   @Test
   void damagedBlock_compactedInTheBackground_failsAnIdleStore() throws Exception {
-    // RocksDB compacts four overlapping files at the latest, and tries again when it is reopened.
+    // RocksDB compacts once four files overlap, if not sooner, and retries after reopening.
     var _ =
         catchThrowable(
             () -> {

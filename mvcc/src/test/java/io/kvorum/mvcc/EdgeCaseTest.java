@@ -16,8 +16,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Tests the rows of spec/mvcc.md §12 about keys and revisions. CompactionTest has those about
-/// compaction.
+/// Tests the key and revision cases in spec/mvcc.md §12. CompactionTest covers the compaction
+/// cases.
 class EdgeCaseTest {
   private static final RangeQuery EVERYTHING = RangeQuery.all(KeyRange.all());
 
@@ -62,8 +62,7 @@ class EdgeCaseTest {
     }
     store.put("lock", "last");
 
-    // The read itself checks the bound. Here it must hold for an even and for an odd number of
-    // changes.
+    // The read itself asserts the bound, which must hold for both even and odd change counts.
     assertThat(store.pairs(10_002)).containsExactly("lock=x");
     assertThat(store.pairs(10_003)).isEmpty();
     assertThat(store.pairs(2)).containsExactly("lock=x");

@@ -97,7 +97,7 @@ class GoldenBytesTest {
               "01"
                   + f64(5) // applied index
                   + f64(3) // applied term
-                  + f64(5) // head
+                  + f64(5) // current revision
                   + f64(-1) // compacted
                   + f64(66) // live bytes
                   + f64(1) // live keys
@@ -107,7 +107,7 @@ class GoldenBytesTest {
                   + f64(
                       new RecordHash()
                           .of(A, StoredRecord.parse(requireNonNull(view.get(Family.LATEST, A)))))
-                  + f64(4)); // newest delete
+                  + f64(4)); // latest delete
       assertThat(hex(view.get(Family.COUNT, new byte[0]))).isEqualTo("01");
     }
   }

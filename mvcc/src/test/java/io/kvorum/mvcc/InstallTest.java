@@ -26,8 +26,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Installs the checkpoint of a store that is ahead into one that is behind, also while the latter
-/// is read.
+/// Tests installing a checkpoint into a lagging store, including during concurrent reads.
 class InstallTest {
   @TempDir private Path directory;
   private TestStore ahead;
@@ -94,7 +93,7 @@ class InstallTest {
     assertThat(behind.pairs(0)).containsExactly("a=2", "b=1");
     old.close();
     closed.join();
-    TestStore.in(directory.resolve("behind")).close(); // nobody has it locked
+    TestStore.in(directory.resolve("behind")).close(); // the lock has been released
   }
 
   @Test
@@ -141,7 +140,7 @@ class InstallTest {
   void checkpointOfAnEarlierState_installed_isRefusedAndTheOldStateStays() {
     behind.put("a", "2");
 
-    assertThatThrownBy(this::install).hasMessageContaining("the state went back");
+    assertThatThrownBy(this::install).hasMessageContaining("the state regressed");
 
     assertThat(behind.pairs(0)).containsExactly("a=2", "b=1");
     behind.put("a", "3");
@@ -179,7 +178,7 @@ class InstallTest {
     Map<String, Long> files = filesOf(checkpoint());
     for (String name : files.keySet()) {
       if (!name.endsWith(".sst") && !name.startsWith("MANIFEST") && !name.equals("CURRENT")) {
-        continue; // can be done without
+        continue; // optional file
       }
       Path missing = checkpoint();
       Files.delete(missing.resolve(name));
@@ -190,7 +189,7 @@ class InstallTest {
     Path cut = checkpoint();
     String table = filesOf(cut).keySet().stream().filter(it -> it.endsWith(".sst")).findAny().get();
     byte[] whole = Files.readAllBytes(cut.resolve(table));
-    Files.delete(cut.resolve(table)); // a hard link: its bytes are also the store's
+    Files.delete(cut.resolve(table)); // a hard link shared with the live store
     Files.write(cut.resolve(table), Arrays.copyOf(whole, whole.length - 1));
     assertThatThrownBy(() -> CheckpointFacts.inspect(cut, directory))
         .isInstanceOf(StoreUnusable.class);
@@ -206,8 +205,8 @@ class InstallTest {
     return sizes;
   }
 
-  /// Every command gives both keys the same value. A reader that saw a mixture of two states would
-  /// find two values.
+  /// Every command writes the same value to both keys, so a reader that mixed two states would see
+  /// different values.
   @Test
   void readersAndBackgroundWork_checkpointsInstalledAllTheTime_seeWholeStatesOnly()
       throws Exception {
@@ -259,7 +258,7 @@ class InstallTest {
           var _ = txn.history(txn.head(), 10, 1000);
           var _ = txn.hashKv(0);
         } catch (RevisionRefused _) {
-          // a compaction came with the new state
+          // the installed state was compacted
         }
       }
       reads++;

@@ -10,14 +10,13 @@ import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Crashes a store in the middle of a command that is too large for memory. After the restart, the
-/// store applies the command again (decision 19).
+/// Crashes a store midway through a command that is too large for memory, and replays the command
+/// after restart (decision 19).
 class LargeCommandCrashTest {
   private static final int KEYS = 3_000;
   private static final long LEASE_7 = 7;
 
-  /// With this limit a few hundred changes stay in memory, and most of each command is written
-  /// early.
+  /// Keeps a few hundred changes in memory, so most of each command is spilled.
   private static final StoreOptions MOSTLY_EARLY = TestStore.SMALL.withEarlyBytes(50_000);
 
   @TempDir private Path directory;
@@ -47,9 +46,8 @@ class LargeCommandCrashTest {
         });
   }
 
-  /// Compares three stores: one applies the command in memory, one writes most of it early, and one
-  /// crashes after some hundred and again after some thousand changes before it applies the command
-  /// as a whole.
+  /// Compares three stores: one applies the command in memory, one spills most of it, and one
+  /// crashes twice (after hundreds, then thousands of changes) before applying it in full.
   private void assertReplayGivesTheSame(Consumer<WriteTxn> command) {
     try (TestStore plain = filled("plain", TestStore.SMALL);
         TestStore early = filled("early", MOSTLY_EARLY);

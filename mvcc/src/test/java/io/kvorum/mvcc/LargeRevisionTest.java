@@ -14,7 +14,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Tests revisions whose changes are too large to be in memory at once.
+/// Tests revisions that are too large to fit in memory.
 class LargeRevisionTest {
   private static final int MIB = 1 << 20;
   private static final int KEYS = 5;

@@ -5,9 +5,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 
-/// A random log for model tests. Entry i only depends on the seed and on i, so a store can apply it
-/// again after a crash although nobody kept it. Revisions in an entry are relative to the head when
-/// it is applied.
+/// A random log for model tests. Entry i depends only on the seed and i, so it can be regenerated
+/// for replay after a crash. Revisions in an entry are relative to the current revision at apply
+/// time.
 final class LogScript {
   private static final long[] LEASES = {7, -1, Long.MIN_VALUE, Long.MAX_VALUE};
 
@@ -32,7 +32,7 @@ final class LogScript {
 
     record Revoke(long lease) implements Entry {}
 
-    /// Compacts at the newest delete, or at `back` revisions before the head.
+    /// Compacts at the latest delete, or `back` revisions before the current one.
     record Compact(boolean atNewestDelete, long back) implements Entry {}
   }
 

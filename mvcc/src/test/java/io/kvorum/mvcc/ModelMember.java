@@ -16,8 +16,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 
-/// Applies a [LogScript] to a real store, in batches of any size. The store can crash and apply
-/// entries again, restart, and remove dead rows late or in part.
+/// Applies a [LogScript] to a real store in arbitrary batches. Supports crash and replay, restart,
+/// and delayed or partial removal of dead rows.
 final class ModelMember implements AutoCloseable {
   private final Path directory;
   private final StoreOptions options;
@@ -48,7 +48,7 @@ final class ModelMember implements AutoCloseable {
     return store;
   }
 
-  /// What one batch returned: the answers of each entry, and the published changes.
+  /// The result of a batch: each entry's responses and the published changes.
   record Shown(List<List<Object>> answers, List<ChangeSet> changes) {}
 
   /// Applies the entries `(applied, last]` as one batch.
@@ -133,7 +133,8 @@ final class ModelMember implements AutoCloseable {
     batch.putLease(new LeaseRecord(lease, 60, 0, 1));
   }
 
-  /// Applies entries and crashes before the commit. Some history rows may have been written early.
+  /// Applies entries and crashes before the commit. Some history rows may already have been
+  /// spilled.
   void crashInsideBatch(long last) {
     apply(store.newBatch(), last);
     store.flush();
@@ -156,8 +157,8 @@ final class ModelMember implements AutoCloseable {
     store = MvccStore.open(directory, options);
   }
 
-  /// Offers these keys to the applier as a purge does. That must do no harm when the offer comes
-  /// late or the keys have changed since (spec/mvcc.md §11.4).
+  /// Submits the keys to the applier as purge candidates. This must be harmless even if they arrive
+  /// late or have changed since (spec/mvcc.md §11.4).
   void offerPurge(List<byte[]> keys) {
     store.purges().offer(PurgeQueue.Slice.ofTombstones(keys));
   }
@@ -181,8 +182,8 @@ final class ModelMember implements AutoCloseable {
     }
   }
 
-  /// Runs a real physical compaction. Before that, history moves into a table file of its own, so
-  /// that whole files can be dropped.
+  /// Runs a physical compaction, after moving the history into a separate SST file so that whole
+  /// files can be dropped.
   void compactPhysically() {
     store.flush();
     store.database().rewriteFiles();

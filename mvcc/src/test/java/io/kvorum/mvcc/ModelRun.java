@@ -12,7 +12,7 @@ import java.util.NavigableMap;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 
-/// Runs the model test for one seed, and compares a real store with the naive model.
+/// Compares a real store with the naive model for one seed.
 final class ModelRun implements AutoCloseable {
   private static final int MAX_BATCH_ENTRIES = 12;
   private static final int MAX_PINS = 3;
@@ -27,7 +27,7 @@ final class ModelRun implements AutoCloseable {
   private final Path twinDirectory;
   private final List<HeldPin> pins = new ArrayList<>();
 
-  // The answers of the model to the entries that the member may apply again after a crash.
+  // The model's responses to entries that may be replayed after a crash.
   private final NavigableMap<Long, Expected> answers = new TreeMap<>();
   private long operations;
 
@@ -43,8 +43,8 @@ final class ModelRun implements AutoCloseable {
     this.twinDirectory = directory.resolve("twin");
   }
 
-  /// A reader that stays open. It must see the same two states as long as it lives: the one at its
-  /// head, and the one at an older revision that was readable when it started.
+  /// A long-lived reader. It must keep seeing the same state at its own revision and at an older
+  /// revision that was readable when it opened.
   private record HeldPin(
       ReadTxn txn,
       NavigableMap<ByteString, KeyValue> state,
@@ -54,8 +54,7 @@ final class ModelRun implements AutoCloseable {
 
   private record Expected(List<Object> answers, List<ChangeSet> changes) {}
 
-  /// Applies the entries `1 … last` with mishaps in between, and returns how many operations they
-  /// had.
+  /// Applies entries `1 … last` with injected faults and returns the number of operations.
   long through(long last) {
     long index = 0;
     while (index < last) {
@@ -98,7 +97,7 @@ final class ModelRun implements AutoCloseable {
     return new Expected(seen, model.head() > head ? model.eventsFrom(head + 1) : List.of());
   }
 
-  /// Does something to the store that must not change any answer.
+  /// Injects a fault that must not change any response.
   private void mishap(long index) {
     switch (random.nextInt(2000)) {
       case 0, 1, 2 -> crash();
@@ -251,8 +250,8 @@ final class ModelRun implements AutoCloseable {
     }
   }
 
-  /// Case 19: after a compaction, an older pin still answers for its own head. It refuses explicit
-  /// revisions that have been compacted, instead of returning a wrong answer.
+  /// Case 19: after a compaction, an older pin still serves its own revision. It rejects explicit
+  /// compacted revisions rather than returning wrong data.
   private void checkPins() {
     for (HeldPin pin : pins) {
       RangeQuery query = script.query(random);
@@ -267,8 +266,8 @@ final class ModelRun implements AutoCloseable {
     }
   }
 
-  /// Cases 20, 21: a compaction and the drop of files may overtake a read that has already checked
-  /// its revision. The read must return the right answer or refuse.
+  /// Cases 20, 21: compaction and file deletion can race with a read that has already validated its
+  /// revision. The read must either return correct data or fail.
   private void checkOvertaken(HeldPin pin, RangeQuery query) {
     long revision = pin.pastRevision();
     PastKeys keys = pin.txn().pin().pastKeys(Revision.endOf(revision), Caching.KEPT);
@@ -288,8 +287,8 @@ final class ModelRun implements AutoCloseable {
     }
   }
 
-  /// Compares the counters with what they count, the state after a last restart with the model, and
-  /// the stored bytes with those of a member without mishaps.
+  /// Verifies the counters, compares the state after a final restart with the model, and compares
+  /// the stored bytes with those of a fault-free member.
   private void checkEverything() {
     dropPins();
     member.restart();

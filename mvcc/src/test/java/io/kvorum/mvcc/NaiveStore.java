@@ -17,13 +17,13 @@ import java.util.zip.CRC32;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
-/// A store that keeps a whole map per revision, whatever time and space that costs. It shares no
-/// code with the real store except the value types of its API.
+/// A reference store that keeps a full map per revision. Shares only the API's value types with the
+/// real store.
 final class NaiveStore {
   private static final Comparator<ByteString> BYTES =
       ByteString.unsignedLexicographicalComparator();
 
-  /// One change, and what it costs in history (spec/mvcc.md §8).
+  /// A change and its history cost (spec/mvcc.md §8).
   record Event(Change change, long cost) {}
 
   private final NavigableMap<Long, NavigableMap<ByteString, KeyValue>> states = new TreeMap<>();
@@ -45,7 +45,7 @@ final class NaiveStore {
     return compacted;
   }
 
-  /// Applies one entry and returns its answers. [#eventsFrom] returns its events.
+  /// Applies one entry and returns its responses. [#eventsFrom] returns its events.
   List<Object> apply(Entry entry) {
     List<Object> seen = new ArrayList<>();
     switch (entry) {

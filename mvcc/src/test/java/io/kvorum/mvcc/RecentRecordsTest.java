@@ -24,7 +24,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
-/// Tests the ring of newest records (decision 17).
+/// Tests the ring buffer of recent records (decision 17).
 class RecentRecordsTest {
   private static final int CAPACITY = 1 << 14;
 
@@ -98,8 +98,8 @@ class RecentRecordsTest {
     assertNotNull(recent.find(key(2)));
   }
 
-  /// Revision r changes the key r mod `keys`. So a reader knows which record of a key is the newest
-  /// at its head.
+  /// Revision r changes key r mod `keys`, so a reader can compute the latest record of a key at its
+  /// revision.
   @Test
   void ringOverwrittenWhileRead_searched_findsTheNewestRecordOfTheHeadOrNone() throws Exception {
     int keys = 40;

@@ -14,8 +14,8 @@ import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Fills stores with what a backup contains, and compares them with the naive model from which the
-/// backup could be (spec/mvcc.md §11.6).
+/// Restores stores from a backup of the naive model and compares them with the model (spec/mvcc.md
+/// §11.6).
 class RestoredStoreIT {
   private static final int SEEDS = 12;
   private static final int ENTRIES = 600;
@@ -47,7 +47,7 @@ class RestoredStoreIT {
     }
   }
 
-  /// Fills a store in many small pieces.
+  /// Loads a store in many small batches.
   private static void load(Path directory, long compacted, Consumer<StoreLoad> content) {
     NavigableSet<byte[]> spread = new TreeSet<>(Arrays::compareUnsigned);
     spread.add(new byte[] {'b'});
@@ -58,7 +58,7 @@ class RestoredStoreIT {
     }
   }
 
-  /// Restores the live pairs of the compacted revision and its events, and then the later changes.
+  /// Restores the live key-values and events of the compacted revision, then the later changes.
   private static void restore(NaiveStore model, StoreLoad load) {
     long compacted = model.compacted();
     if (compacted > 0) {

@@ -9,12 +9,12 @@ import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 
-/// Returns rows of a store as text.
+/// Dumps the rows of a store as strings.
 final class Rows {
   private Rows() {}
 
-  /// Returns `key=value` in hex for each row that must be the same on all members (spec/mvcc.md
-  /// §12), so without history and tombstones that compaction may have removed.
+  /// Returns `key=value` in hex for each row that must be identical on all members (spec/mvcc.md
+  /// §12). Excludes history and tombstones that compaction may have removed.
   static List<String> agreed(MvccStore store) {
     List<String> rows = new ArrayList<>();
     long compacted = store.compactedRevision();

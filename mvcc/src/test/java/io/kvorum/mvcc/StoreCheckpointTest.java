@@ -14,7 +14,7 @@ import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Compares what a checkpoint gives to a backup with the naive model of the store.
+/// Compares the backup data read from a checkpoint with the naive model.
 class StoreCheckpointTest {
   private static final int SEEDS = 12;
   private static final int CHECKPOINTS = 8;

@@ -17,10 +17,11 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /// Compares the store with a naive model that keeps a map per revision (spec/mvcc.md §13). Both
-/// apply one random log with few keys and many compactions. The store also crashes and applies
-/// entries again, removes dead rows late or in part, and has readers that stay open. A failure
-/// names its seed. Set `kvorum.model.seed` to run only that one, and `kvorum.model.operations` to
-/// run longer.
+/// apply the same random log, with few keys and many compactions. The store is also subjected to
+/// crash and replay, delayed or partial removal of dead rows, and long-lived readers.
+///
+/// Failures report their seed. Set `kvorum.model.seed` to rerun one seed and
+/// `kvorum.model.operations` to run longer.
 class StoreModelIT {
   private static final long FIRST_SEED = 25_000;
   private static final long ENTRIES_PER_SEED = 8_000;
@@ -65,7 +66,7 @@ class StoreModelIT {
     }
   }
 
-  /// Uses memory where the system offers it, because the test crashes stores hundreds of times.
+  /// Uses an in-memory file system if available, because the test crashes stores hundreds of times.
   private static Path temporaryDirectory() throws IOException {
     Path memory = Path.of("/dev/shm");
     return Files.isWritable(memory)

@@ -6,8 +6,8 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
-/// A store for tests. A counter replaces the Raft log: each [#apply] is one entry, in a batch of
-/// its own.
+/// A test store with a counter in place of the Raft log. Each [#apply] is one entry in its own
+/// batch.
 final class TestStore implements AutoCloseable {
   static final StoreOptions SMALL =
       StoreOptions.defaults().withNativeBudgetBytes(64L << 20).withRecentRecordsBytes(1 << 16);
@@ -103,17 +103,17 @@ final class TestStore implements AutoCloseable {
     store = MvccStore.open(directory, options);
   }
 
-  /// Removes everything that compaction declared dead, and waits for the end.
+  /// Runs a physical compaction and waits for it to finish.
   void compactPhysically() {
     commitUntil(store.compactPhysically(store.compactedRevision()));
   }
 
-  /// Rewrites all files, and waits for the end.
+  /// Rewrites all files and waits for completion.
   void defragment() {
     commitUntil(CompletableFuture.runAsync(store::defragment));
   }
 
-  /// Commits an empty batch whenever tombstones wait to be purged, as an idle applier does.
+  /// Commits an empty batch whenever a tombstone purge is pending, as an idle applier does.
   private void commitUntil(CompletableFuture<Void> done) {
     while (!done.isDone()) {
       if (store.purges().peek() == null) {

@@ -12,11 +12,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 
-/// Turns a .proto file into sorted lines of text. They have everything that clients written in
-/// other languages depend on: names, numbers, types and presence. Comments, options and the order
-/// of declarations are left out.
+/// Renders a .proto file as sorted lines with everything that clients depend on: names, numbers,
+/// types and presence. Ignores comments, options and declaration order.
 ///
-/// The first lines of the resource `etcd-v3-api.txt` describe the format.
+/// The header of `etcd-v3-api.txt` describes the format.
 final class ApiText {
   private ApiText() {}
 
@@ -84,8 +83,8 @@ final class ApiText {
     };
   }
 
-  /// Returns everything besides the type that changes the encoding or the presence of a field.
-  /// Lists of numbers are packed unless the line says otherwise.
+  /// Returns the attributes other than type that affect a field's encoding or presence. Repeated
+  /// numeric fields are packed unless noted.
   private static String peculiarities(FieldDescriptor field) {
     FieldDescriptorProto proto = field.toProto();
     OneofDescriptor oneof = field.getRealContainingOneof();

@@ -29,8 +29,8 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/// Compares the generated client API, line by line, with the one that existing etcd clients use.
-/// Any difference breaks clients, even if it is an improvement.
+/// Compares the generated client API with etcd's, line by line. Any difference breaks existing
+/// clients.
 class EtcdApiTest {
   private static final List<FileDescriptor> FILES =
       List.of(
@@ -79,8 +79,8 @@ class EtcdApiTest {
     assertThat(actual).containsExactlyInAnyOrderElementsOf(expected);
   }
 
-  /// Returns the same text as [ApiText], but from the generated stub, with the path and the kind of
-  /// the call that a request really uses.
+  /// Formats a method like [ApiText], but from the generated stub, so that the path and call type
+  /// are those used on the wire.
   private static String rpc(MethodDescriptor<?, ?> method) {
     ProtoMethodDescriptorSupplier schema =
         (ProtoMethodDescriptorSupplier) Objects.requireNonNull(method.getSchemaDescriptor());

@@ -17,25 +17,26 @@ import io.kvorum.raft.RaftMessage.VoteRequest;
 import io.kvorum.raft.RaftMessage.VoteRequest.Cause;
 import io.kvorum.raft.quorum.VoteTally.Answer;
 
-/// What a member does with a message because of the message's term, before it looks at the content
-/// (raft-T1, raft-T2, raft-E7, raft-M9).
+/// How to handle a message based on its term, before inspecting its content (raft-T1, raft-T2,
+/// raft-E7, raft-M9).
 enum Admission {
   /// Drop the message.
   IGNORE,
-  /// The sender leads an older term and must learn that a newer one has begun.
+  /// The sender is a stale leader; reply so that it learns the newer term.
   ANSWER_OUTDATED,
-  /// The sender asks about an older term; the refusal tells it our term.
+  /// The pre-vote is for a stale term; the rejection carries our term.
   REFUSE_PRE_VOTE,
-  /// The proposal is for the leader of an older term; tell the sender that it is in no log.
+  /// The proposal was forwarded to the leader of a stale term; notify the sender that it was not
+  /// appended.
   REFUSE_PROPOSAL,
-  /// The pre-vote reply is outdated, but the commit index that it carries is valid in any term.
+  /// The pre-vote reply is stale, but its commit index is valid in any term.
   LEARN_COMMIT,
-  /// The message comes from a later term; enter that term first, then process the message.
+  /// The message has a higher term; advance to that term, then process it.
   ENTER_TERM,
   ACCEPT;
 
-  /// @param isLeaderAlive whether this member leads, or heard from its leader within the election
-  ///   timeout, and must therefore not let a campaign disturb the group
+  /// @param isLeaderAlive whether this member is the leader or has heard from it within the
+  ///   election timeout, in which case it must ignore disruptive campaigns
   static Admission of(long term, Envelope envelope, boolean isLeaderAlive) {
     RaftMessage message = envelope.message();
     if (envelope.term() < term) {
@@ -43,7 +44,7 @@ enum Admission {
         case FromLeader fromLeader -> ANSWER_OUTDATED;
         case PreVoteRequest request -> REFUSE_PRE_VOTE;
         case ForwardedProposal proposal -> REFUSE_PROPOSAL;
-        case ForwardedProposalRefused refused -> ACCEPT; // true in any term
+        case ForwardedProposalRefused refused -> ACCEPT; // valid in any term
         case PreVoteReply reply -> LEARN_COMMIT;
         case VoteRequest request -> IGNORE;
         case VoteReply reply -> IGNORE;

@@ -6,14 +6,14 @@ import io.kvorum.raft.RaftMessage.AppendReply;
 import java.util.List;
 import java.util.Optional;
 
-/// The follower's side of replication: merges the entries of a leader into the log (Raft §5.3;
+/// Handles AppendEntries on a follower, merging the leader's entries into the log (Raft §5.3;
 /// raft-R6, raft-R7, raft-R12).
 final class AppendAcceptor {
   private AppendAcceptor() {}
 
-  /// Adds the entries to the log. Returns the reply, which may be sent once they are durable. There
-  /// is no reply if this member must apply earlier entries first; the leader then treats the append
-  /// as lost and repeats it after its next heartbeat.
+  /// Appends the entries and returns the reply to send once they are durable. Returns empty if the
+  /// apply backlog must drain first; the leader then treats the append as lost and retries after
+  /// its next heartbeat.
   static Optional<AppendReply> accept(MemberState state, AppendEntries append) {
     LogView log = state.log();
     EntryId previous = append.previous();
@@ -35,8 +35,7 @@ final class AppendAcceptor {
     return Optional.of(new AppendReply.Matched(matched));
   }
 
-  /// Appends the entries that are missing. Entries that the log already contains stay untouched, so
-  /// that an old duplicate of a message cannot truncate the log.
+  /// Appends only the missing entries, so that a stale duplicate message cannot truncate the log.
   private static void appendNew(MemberState state, List<Entry> entries) {
     LogView log = state.log();
     for (Entry entry : entries) {

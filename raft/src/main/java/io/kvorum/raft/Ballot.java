@@ -4,10 +4,10 @@ import io.kvorum.invariant.Invariant;
 import io.kvorum.raft.membership.MemberId;
 import java.util.Optional;
 
-/// The term of a member and its vote in that term (Raft §5.2). Both are written together: if a
-/// crash could separate them, the member might vote twice in one term.
+/// A member's current term and its vote in that term (Raft §5.2). They are persisted atomically;
+/// otherwise a crash could let the member vote twice in one term.
 public record Ballot(long term, Optional<MemberId> vote) {
-  /// The ballot before any election.
+  /// The initial state, before any election.
   public static final Ballot NONE = new Ballot(0, Optional.empty());
 
   public Ballot {

@@ -3,7 +3,7 @@ package io.kvorum.raft;
 import io.kvorum.invariant.Invariant;
 import java.util.List;
 
-/// How far the log is committed, handed out for applying, and applied: `applied ≤ handedOut ≤
+/// Tracks the commit and apply progress of the log, with the invariant `applied ≤ applying ≤
 /// committed ≤ last` (raft-I6).
 final class CommitCursor {
   private final LogView log;
@@ -11,8 +11,8 @@ final class CommitCursor {
   private long committed;
   private long handedOut;
   private long applied;
-  private long handedOutBytes; // handed out, not applied
-  private long committedBytes; // committed, not applied
+  private long handedOutBytes; // dispatched but not yet applied
+  private long committedBytes; // committed but not yet applied
   private boolean isBehind;
   private long installing;
 
@@ -37,7 +37,7 @@ final class CommitCursor {
     return log.idAt(committed);
   }
 
-  /// Commits everything up to `index`. Returns whether the commit index has advanced.
+  /// Advances the commit index to `index`. Returns whether it changed.
   boolean commitTo(long index) {
     if (index <= committed) {
       return false;
@@ -54,17 +54,17 @@ final class CommitCursor {
     return true;
   }
 
-  /// Whether a follower must refuse more entries, because those that wait to be applied fill its
-  /// memory. That is so from twice `applyBytes` on, and ends below `applyBytes`, so that entries
-  /// then arrive in larger batches. Uncommitted entries do not count: they may need further entries
-  /// to become committed.
+  /// Returns whether a follower must reject new entries because its apply backlog is too large.
+  /// Backpressure starts at twice `applyBytes` and stops below `applyBytes`; the hysteresis lets
+  /// entries arrive in larger batches. Uncommitted entries are not counted, since committing them
+  /// can require further entries.
   boolean isBehind() {
     isBehind = committedBytes >= (isBehind ? 1 : 2) * limits.applyBytes();
     return isBehind;
   }
 
-  /// A snapshot has replaced everything up to `index`. No entry is handed out until the snapshot
-  /// has been applied (raft-R12).
+  /// Records that a snapshot has replaced the log through `index`. No entries are dispatched until
+  /// the snapshot has been applied (raft-R12).
   void install(long index) {
     Invariant.check(
         index > committed, "snapshot at %d, but entries up to %d are committed", index, committed);
@@ -79,14 +79,13 @@ final class CommitCursor {
     return installing > applied;
   }
 
-  /// The next entries to apply. They are committed, durable on this member, and limited by the
-  /// bytes that may be handed out and not applied; if nothing is being applied, there is at least
-  /// one (raft-R12).
+  /// Returns the next entries to apply. They are committed, locally durable, and bounded by the
+  /// limit on in-flight apply bytes, although at least one is returned if none is in flight
+  /// (raft-R12).
   ///
-  /// A membership change also waits until the disk has recorded that it is committed. Once the
-  /// change is applied, clients get their answer and removed members stop. A member without that
-  /// record might have to ask a removed member after a crash whether the change is committed, and
-  /// wait for ever (decision 21).
+  /// A membership change is also held back until its commit is recorded on disk. Applying it
+  /// responds to clients and stops removed members, so after a crash a member without that record
+  /// could wait forever to learn the commit from a removed member (decision 21).
   ///
   /// @param durableCommit the commit index that this member would recover after a crash
   List<Entry> handOut(long durableIndex, long durableCommit) {
@@ -107,7 +106,7 @@ final class CommitCursor {
     return entries;
   }
 
-  /// Everything up to `index` is applied. Returns the payload bytes that this frees.
+  /// Advances the applied index to `index`. Returns the number of payload bytes released.
   long applied(long index) {
     Invariant.check(
         index >= applied && index <= handedOut,

@@ -6,27 +6,28 @@ import io.kvorum.raft.quorum.Quorum;
 import java.util.Set;
 import java.util.TreeSet;
 
-/// Decides when a removed member may end its process: once the others no longer need it (raft-M10).
+/// Determines when a removed member can exit, which is once the remaining members no longer need it
+/// (raft-M10).
 ///
-/// A member that does not know yet that the removal is committed still counts the removed member as
-/// a voter. It may need that vote, or may have nobody else to learn the commit from. A member that
-/// does know refuses connections from the removed one, and still knows after a crash (decision 21).
-/// The removed member therefore keeps running until a majority of the remaining voters has refused
-/// it.
+/// A member that has not learned that the removal committed still counts the removed member as a
+/// voter. It may need that vote, or have no other source for the commit index. A member that has
+/// learned it rejects connections from the removed member, and continues to after a crash (decision
+/// 21). The removed member therefore keeps running until a majority of the remaining voters have
+/// rejected it.
 public final class Departure {
   private final Set<MemberId> refusing = new TreeSet<>();
   private boolean isRemoved;
   private boolean isKnownToQuorum;
 
-  /// The member has applied its own removal.
+  /// Called when this member has applied its own removal.
   public void removalApplied() {
     isRemoved = true;
   }
 
-  /// `member` has refused the removed member, and has named the current voters.
+  /// Called when `member` rejects this member as removed and reports the current voters.
   ///
-  /// @param voters empty if `member` runs a version that does not name them; its refusal is enough
-  ///   then
+  /// @param voters empty if `member` runs a version that does not report them, in which case its
+  ///   rejection is sufficient
   public void refusedBy(MemberId member, Set<MemberId> voters) {
     isRemoved = true;
     refusing.add(member);
@@ -35,12 +36,12 @@ public final class Departure {
             || Quorum.of(Configuration.ofVoters(voters)).isReachedBy(refusing::contains);
   }
 
-  /// Whether the member knows that it was removed.
+  /// Returns whether this member knows that it has been removed.
   public boolean hasBegun() {
     return isRemoved;
   }
 
-  /// Whether the removed member may end its process.
+  /// Returns whether the removed member can exit.
   public boolean isComplete() {
     return isRemoved && isKnownToQuorum;
   }

@@ -1,13 +1,13 @@
 package io.kvorum.raft;
 
-/// Measures in ticks how long this member waits for its disk (raft-H1, raft-H2).
+/// Tracks this member's disk latency, in ticks (raft-H1, raft-H2).
 ///
-/// The log's wait is the time without a completion while a storage command is outstanding, so it
-/// covers every step of a write: creating a segment, writing, and syncing. The state store's wait
-/// is the time for which the shell has reported it as blocked.
+/// Log wait time is the time since the last completion while a storage command is outstanding, so
+/// it covers segment creation, writing and fsync. State store wait time is how long the driver has
+/// reported the store as blocked.
 ///
-/// The latency also includes the log's previous wait. Otherwise a disk that needs a minute for
-/// every sync would look healthy at the start of each one.
+/// The latency also takes the previous log wait into account. Otherwise a disk that takes a minute
+/// per fsync would look healthy at the start of each one.
 final class DiskLatency {
   private final int timeoutTicks;
   private final WriteLedger writes;
@@ -29,7 +29,7 @@ final class DiskLatency {
     if (writes.hasOutstanding()) {
       logWaitTicks++;
     } else if (previousLogWaitTicks >= timeoutTicks && ++logIdleTicks >= timeoutTicks) {
-      writes.requestProbe(); // only another write can show that the disk has recovered
+      writes.requestProbe(); // only another write can confirm recovery
     }
   }
 
@@ -48,7 +48,7 @@ final class DiskLatency {
     stateStoreWaitTicks = 0;
   }
 
-  /// How long the write that is in progress has taken so far.
+  /// Returns how long the in-flight write has been waiting.
   long waitTicks() {
     return Math.max(logWaitTicks, stateStoreWaitTicks);
   }
@@ -61,7 +61,7 @@ final class DiskLatency {
     return latencyTicks() >= timeoutTicks;
   }
 
-  /// Whether the disk is stalled and a write is waiting for it.
+  /// Returns whether the disk is stalled with a write outstanding.
   boolean isStalledOnWrite() {
     return isStalled() && waitTicks() > 0;
   }

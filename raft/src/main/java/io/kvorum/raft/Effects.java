@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 
-/// The effects that the core has decided on since the last drain.
+/// Accumulates the core's side effects until they are drained.
 final class Effects {
   private final List<Envelope> messages = new ArrayList<>();
   private final List<SnapshotWanted> snapshotsWanted = new ArrayList<>();
@@ -48,7 +48,7 @@ final class Effects {
     dropLogTo = OptionalLong.of(index);
   }
 
-  /// Moves all collected effects into a `Ready`.
+  /// Drains all accumulated effects into a `Ready`.
   Ready drain(Optional<Persist> persist, List<Entry> committed, Optional<RoleChange> roleChange) {
     Ready ready =
         new Ready(

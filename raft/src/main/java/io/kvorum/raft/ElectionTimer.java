@@ -2,8 +2,8 @@ package io.kvorum.raft;
 
 import java.util.random.RandomGenerator;
 
-/// Counts the ticks since a member last heard from a leader or granted a vote (raft-E1). Every role
-/// and term gets a new random timeout, so that members do not keep campaigning at the same time.
+/// Counts the ticks since this member last heard from a leader or granted a vote (raft-E1). The
+/// timeout is randomized for each role and term to avoid repeated split votes.
 final class ElectionTimer {
   private static final int HASTENED_HEARTBEATS = 3;
 
@@ -29,8 +29,8 @@ final class ElectionTimer {
     return new ElectionTimer(options, random, 0);
   }
 
-  /// A timer with a new timeout that keeps the elapsed ticks: a message with a new term does not
-  /// show that a leader is alive (etcd#17455).
+  /// Returns a timer with a new random timeout and the same elapsed ticks. A message with a higher
+  /// term does not prove that a leader is alive, so it must not reset the timer (etcd#17455).
   ElectionTimer redrawn() {
     ElectionTimer next = new ElectionTimer(options, random, elapsedTicks);
     next.postponedTicks = postponedTicks;
@@ -41,7 +41,8 @@ final class ElectionTimer {
     elapsedTicks++;
   }
 
-  /// Delays the campaign by one tick, but not the moment when the leader counts as lost.
+  /// Delays the next campaign by one tick without extending the time for which the leader is
+  /// considered alive.
   void postpone() {
     postponedTicks++;
   }
@@ -55,9 +56,9 @@ final class ElectionTimer {
     }
   }
 
-  /// Shortens the timeout to a few heartbeats, because there is no leader to wait for. The new
-  /// timeout is random as well, since all members notice the end of a leader at the same time. A
-  /// reset restores the usual timeout.
+  /// Shortens the timeout to a few heartbeat intervals when there is no leader to wait for. The
+  /// shortened timeout is also randomized, because all members detect a leader failure at the same
+  /// time. [#reset] restores the normal timeout.
   void hasten() {
     if (!isHastened) {
       isHastened = true;
@@ -70,7 +71,8 @@ final class ElectionTimer {
     return elapsedTicks - postponedTicks >= timeoutTicks;
   }
 
-  /// Whether a leader was heard from so recently that no other member should campaign (raft-E7).
+  /// Whether the leader was heard from recently enough that no other member should campaign
+  /// (raft-E7).
   boolean isWithinElectionTimeout() {
     return !isHastened && elapsedTicks < options.timeoutTicks();
   }

@@ -19,13 +19,13 @@ import java.util.Optional;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/// Changes the role of a member after timeouts, votes, messages from a leader, and messages of a
-/// later term (Raft §5.2, thesis §9.6; spec/raft.md §1.2).
+/// Drives role transitions in response to timeouts, votes, leader messages and higher terms (Raft
+/// §5.2, thesis §9.6; spec/raft.md §1.2).
 final class Elections {
   private final MemberState state;
   private final RandomGenerator random;
   private Role role;
-  private @Nullable VoteTally reachedSinceStart = new VoteTally(); // null after a change of role
+  private @Nullable VoteTally reachedSinceStart = new VoteTally(); // null after a role change
 
   Elections(MemberState state, RandomGenerator random) {
     this.state = state;
@@ -55,12 +55,12 @@ final class Elections {
     }
   }
 
-  /// Whether this member ignores campaigns because its leader is alive (raft-E7).
+  /// Whether this member ignores vote requests because its leader is alive (raft-E7).
   boolean isLeaderAlive() {
     return state.options().election().checkQuorum() && hearsLeader();
   }
 
-  /// Whether this member leads or has heard from its leader within the election timeout.
+  /// Whether this member is the leader or has heard from the leader within the election timeout.
   private boolean hearsLeader() {
     return switch (role) {
       case Leader leader -> true;
@@ -69,7 +69,7 @@ final class Elections {
     };
   }
 
-  /// Campaigns at once if this member is the only voter.
+  /// Campaigns immediately if this member is the only voter.
   void campaignIfAlone() {
     if (role instanceof Follower follower
         && follower.leader().isEmpty()
@@ -79,7 +79,7 @@ final class Elections {
     }
   }
 
-  /// A new configuration is in force. A leader that is no longer a voter steps down.
+  /// Handles a newly applied configuration. A leader that is no longer a voter steps down.
   void reconfigured() {
     if (role instanceof Leader leader) {
       leader.reconfigured();
@@ -90,13 +90,13 @@ final class Elections {
     }
   }
 
-  /// Steps down because the member shuts down.
+  /// Steps down for shutdown.
   void stop() {
     becomeFollower();
   }
 
-  /// Only a voter may campaign, and only if no snapshot and no committed configuration waits to be
-  /// applied (raft-E2).
+  /// Only voters can campaign, and only while no snapshot or committed configuration change is
+  /// waiting to be applied (raft-E2).
   private boolean mayCampaign() {
     return state.configuration().isVoter(state.self())
         && !state.commits().isInstalling()
@@ -111,8 +111,9 @@ final class Elections {
     }
   }
 
-  /// The leader transfers its leadership to this member; `leaderLast` was its last entry then
-  /// (raft-L5). A member with a stalled disk declines (raft-H5).
+  /// Handles a leadership transfer to this member (raft-L5). `leaderLast` is the leader's last
+  /// entry at the time of the request. The request is ignored if the local disk is stalled
+  /// (raft-H5).
   void timeoutNow(MemberId leader, EntryId leaderLast) {
     if (role instanceof Follower follower
         && follower.leader().filter(known -> !known.equals(leader)).isEmpty()
@@ -123,9 +124,9 @@ final class Elections {
     }
   }
 
-  /// The process of `peer` has ended. If `peer` leads, this member campaigns soon instead of
-  /// waiting for the whole timeout (decision 15). It does so only with pre-votes, because without
-  /// them a false report could depose a leader that is alive.
+  /// Handles a report that the process of `peer` has exited. If `peer` is the leader, this member
+  /// campaigns early instead of waiting out the election timeout (decision 15). Requires pre-vote;
+  /// without it, a false report could depose a healthy leader.
   void gone(MemberId peer) {
     if (role instanceof Follower follower
         && follower.leader().filter(peer::equals).isPresent()
@@ -134,8 +135,8 @@ final class Elections {
     }
   }
 
-  /// This member can exchange messages with `peer`. If it has reached a quorum since its start and
-  /// no leader has spoken to it, it campaigns soon instead of waiting for the whole timeout
+  /// Handles a new connection to `peer`. A member that has connected to a quorum since startup
+  /// without hearing from a leader campaigns early instead of waiting out the election timeout
   /// (decision 15).
   void reached(MemberId peer) {
     if (reachedSinceStart != null
@@ -167,9 +168,8 @@ final class Elections {
     countPreVotes(tally);
   }
 
-  /// Starts a real campaign. The vote requests, and this member's own vote, wait until that vote is
-  /// durable. Otherwise the member could lead a term, crash, and lead the same term again (raft-D1,
-  /// raft-E4).
+  /// Starts an election. The vote requests and the self-vote are held until the vote is durable.
+  /// Otherwise the member could win a term, crash, and win the same term again (raft-D1, raft-E4).
   private void askForVotes(Cause cause) {
     become(new Candidate(new VoteTally(), newTimer()));
     state.enterTerm(state.term() + 1);
@@ -185,13 +185,14 @@ final class Elections {
     }
   }
 
-  /// Enters a later term, which a message has shown.
+  /// Advances to a higher term seen in a message.
   void enterTerm(long term) {
     becomeFollower();
     state.enterTerm(term);
   }
 
-  /// Follows `leader`, which has sent a message as the leader of this term (raft-E9).
+  /// Becomes a follower of `leader` after receiving a leader message for the current term
+  /// (raft-E9).
   void follow(MemberId leader) {
     if (role instanceof Follower follower && follower.leader().isPresent()) {
       Invariant.check(
@@ -204,7 +205,10 @@ final class Elections {
       return;
     }
     Invariant.check(
-        !(role instanceof Leader), "%s and this member both lead term %d", leader, state.term());
+        !(role instanceof Leader),
+        "%s and this member are both leader in term %d",
+        leader,
+        state.term());
     become(new Follower(Optional.of(leader), newTimer()));
   }
 
@@ -270,9 +274,10 @@ final class Elections {
     return new VoteRule(state.ballot(), role.leader().isPresent(), state.log().last());
   }
 
-  /// A member that hears from no leader takes over the commit index from election messages, if its
-  /// own log contains that entry. This may tell it that it is a voter (raft-M9). Learners take part
-  /// although they never campaign; they may still remember a former leader.
+  /// Adopts the commit index carried by an election message, provided that this member has no live
+  /// leader and its log contains that entry. This is how a member can discover that it has been
+  /// promoted to voter (raft-M9). It also applies to learners, which never campaign and so may
+  /// still remember a stale leader.
   void learnCommit(EntryId committed) {
     if (!hearsLeader()
         && state.log().holds(committed)

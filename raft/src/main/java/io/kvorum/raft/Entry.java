@@ -2,8 +2,8 @@ package io.kvorum.raft;
 
 import com.google.protobuf.ByteString;
 
-/// One entry of the replicated log. The payload is opaque to this module, and already encoded in
-/// the form in which members send it to each other.
+/// An entry in the replicated log. The payload is opaque to this module and is already in its wire
+/// encoding.
 public record Entry(EntryId id, EntryKind kind, ByteString payload) {
   public long term() {
     return id.term();
@@ -13,7 +13,7 @@ public record Entry(EntryId id, EntryKind kind, ByteString payload) {
     return id.index();
   }
 
-  /// The size of the payload, which all limits on entries count.
+  /// The payload size, which is what all entry size limits are measured in.
   public int payloadBytes() {
     return payload.size();
   }

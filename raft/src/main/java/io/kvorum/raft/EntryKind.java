@@ -2,11 +2,11 @@ package io.kvorum.raft;
 
 import io.kvorum.invariant.InvariantViolation;
 
-/// What the payload of a log entry contains.
+/// The type of a log entry's payload.
 public enum EntryKind {
-  /// A command for the state machine. The first entry of a new leader has an empty payload.
+  /// A state machine command. A new leader's initial no-op entry has an empty payload.
   NORMAL(0),
-  /// A membership change. An empty payload means: leave the joint configuration.
+  /// A membership change. An empty payload leaves the joint configuration.
   CONFIGURATION(1);
 
   private final int code;
@@ -15,18 +15,18 @@ public enum EntryKind {
     this.code = code;
   }
 
-  /// The number of this kind on disk and on the wire.
+  /// The code that represents this kind on disk and on the wire.
   public int code() {
     return code;
   }
 
-  /// The kind with this code. Callers that read from a disk or the network check [#isCode] first;
-  /// an unknown code here is a bug in the program.
+  /// Returns the kind for `code`. Callers must validate codes read from disk or the network with
+  /// [#isCode]; an unknown code here is a bug.
   public static EntryKind ofCode(int code) {
     return switch (code) {
       case 0 -> NORMAL;
       case 1 -> CONFIGURATION;
-      default -> throw new InvariantViolation("no entry kind has the code " + code);
+      default -> throw new InvariantViolation("unknown entry kind code " + code);
     };
   }
 

@@ -4,19 +4,19 @@ import io.kvorum.invariant.Invariant;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/// The newest entries of the log with their payloads, in a ring buffer. Entries are appended and
-/// truncated at one end, and removed from memory at the other.
+/// A ring buffer holding the most recent log entries and their payloads. Entries are appended and
+/// truncated at the tail and evicted from the head.
 final class EntryWindow {
   private static final int SMALLEST_RING = 64;
 
-  /// The length is a power of two; slot `index & (length - 1)` holds the entry of that index.
+  /// The length is a power of two; an entry is stored in slot `index & (length - 1)`.
   private @Nullable Entry[] ring = new @Nullable Entry[SMALLEST_RING];
 
   private long firstIndex;
   private long endIndex;
   private long payloadBytes;
 
-  /// An empty window whose first entry will have `firstIndex`.
+  /// Creates an empty window starting at `firstIndex`.
   EntryWindow(long firstIndex) {
     this.firstIndex = firstIndex;
     this.endIndex = firstIndex;
@@ -26,7 +26,7 @@ final class EntryWindow {
     return firstIndex;
   }
 
-  /// The index of the next entry.
+  /// The index of the next entry to append.
   long endIndex() {
     return endIndex;
   }
@@ -42,7 +42,7 @@ final class EntryWindow {
   Entry get(long index) {
     Invariant.check(
         index >= firstIndex && index < endIndex,
-        "index %d outside of the window [%d, %d)",
+        "index %d is outside the window [%d, %d)",
         index,
         firstIndex,
         endIndex);
@@ -52,7 +52,7 @@ final class EntryWindow {
   void append(Entry entry) {
     Invariant.check(
         entry.index() == endIndex,
-        "entry %s was appended, but index %d comes next",
+        "cannot append entry %s: expected index %d",
         entry.id(),
         endIndex);
     if (size() == ring.length) {
@@ -74,7 +74,7 @@ final class EntryWindow {
     }
   }
 
-  /// Removes the oldest entry from memory.
+  /// Evicts the oldest entry.
   void evictFirst() {
     Invariant.check(firstIndex < endIndex, "the window is empty");
     forget(firstIndex);

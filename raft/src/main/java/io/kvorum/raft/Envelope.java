@@ -2,7 +2,7 @@ package io.kvorum.raft;
 
 import io.kvorum.raft.membership.MemberId;
 
-/// A message with its sender, its receiver and a term.
+/// A message together with its sender, recipient and term.
 ///
-/// @param term the sender's term; in a pre-vote, the term that the sender asks about
+/// @param term the sender's term or, for a pre-vote, the term it would campaign in
 public record Envelope(MemberId from, MemberId to, long term, RaftMessage message) {}

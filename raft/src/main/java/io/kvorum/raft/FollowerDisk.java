@@ -1,6 +1,6 @@
 package io.kvorum.raft;
 
-/// What a leader knows about the disk of another member, from its heartbeat replies (raft-H1).
+/// The leader's view of a follower's disk health, as reported in heartbeat replies (raft-H1).
 final class FollowerDisk {
   private final int timeoutTicks;
   private long reportedTicks;
@@ -26,14 +26,15 @@ final class FollowerDisk {
     return reportedTicks >= timeoutTicks;
   }
 
-  /// Whether the latency is below `limitTicks` even if the disk has hung since the last report. A
-  /// member that has gone silent therefore does not qualify.
+  /// Whether the latency is below `limitTicks` even assuming that the disk has been hung since the
+  /// last report. An unresponsive follower therefore never qualifies.
   boolean isFasterThan(long limitTicks) {
     return reportedTicks < limitTicks - reportAgeTicks;
   }
 
-  /// Whether unacknowledged appends may be retransmitted now. A stalled member has most likely
-  /// received them, so it gets one retransmission per election timeout (raft-H6).
+  /// Returns whether unacknowledged appends can be retransmitted now. A stalled follower has most
+  /// likely received them already, so it is limited to one retransmission per election timeout
+  /// (raft-H6).
   boolean tryRetransmit() {
     if (isStalled() && ticksSinceRetransmission < timeoutTicks) {
       return false;

@@ -7,15 +7,15 @@ import io.kvorum.raft.PeerProgress.Mode;
 import java.util.ArrayDeque;
 import java.util.Deque;
 
-/// What a leader knows about the log of another member, and how much it may send to that member
-/// (raft-R1 to raft-R4). The match index is always below the next index.
+/// Tracks replication progress and flow control for one follower (raft-R1 to raft-R4). The match
+/// index is always less than the next index.
 ///
 /// ```
 ///                  ack                       full window: pauses,
 ///        PROBE ───────────────▶ REPLICATE    one append per heartbeat reply
 ///        ▲ │ ▲  one append at     │   ▲
 ///        │ │ │  a time            │   │
-///        │ │ └────────────────────┘   │ ack that connects to our log
+///        │ │ └────────────────────┘   │ ack within the retained log
 ///        │ │  rejection, unreachable  │
 ///        │ └──────────▶ SNAPSHOT ─────┘
 ///        └───────────────────┘ stream delivered or failed
@@ -46,7 +46,7 @@ final class FollowerProgress {
     this.isRecentlyActive = true;
   }
 
-  /// An immutable copy of this progress.
+  /// Returns an immutable copy of the current progress.
   PeerProgress view() {
     return new PeerProgress(
         mode,
@@ -78,12 +78,12 @@ final class FollowerProgress {
     return isRecentlyActive;
   }
 
-  /// The member has replied, which shows that it is alive (raft-E8).
+  /// Records that the follower has replied (raft-E8).
   void markActive() {
     isRecentlyActive = true;
   }
 
-  /// Begins the next period of the leader's quorum check.
+  /// Resets the activity flag for the next quorum check interval.
   void clearActive() {
     isRecentlyActive = false;
   }
@@ -99,7 +99,8 @@ final class FollowerProgress {
     };
   }
 
-  /// Whether the window has room for entries. While it is full, only an empty append may be sent.
+  /// Whether the in-flight window has room for entries. Only empty appends can be sent while it is
+  /// full.
   boolean hasRoom() {
     return mode != Mode.REPLICATE || !isWindowFull();
   }
@@ -108,19 +109,19 @@ final class FollowerProgress {
     return inFlight.size() >= limits.windowMessages() || inFlightBytes >= limits.windowBytes();
   }
 
-  /// Whether the member can be told that more entries are committed than it knows of (raft-R10).
+  /// Whether an append would advance the follower's commit index (raft-R10).
   boolean lacksCommit(long commitIndex) {
     return commitSent < Math.min(commitIndex, nextIndex - 1);
   }
 
-  /// The next entries are being read from disk. Nothing is sent until they arrive.
+  /// Pauses replication while the next entries are read from disk.
   void readStarted() {
     isReading = true;
     readingFrom = nextIndex;
   }
 
-  /// The entries from `fromIndex` on have been read. Returns whether they are still the next to be
-  /// sent.
+  /// Completes the disk read that started at `fromIndex`. Returns whether those entries are still
+  /// the next ones to send.
   boolean readDone(long fromIndex) {
     if (!isReading || fromIndex != readingFrom) {
       return false;
@@ -141,32 +142,31 @@ final class FollowerProgress {
           inFlightBytes += bytes;
         }
       }
-      case SNAPSHOT ->
-          throw new InvariantViolation("an append was sent while a snapshot is being sent");
+      case SNAPSHOT -> throw new InvariantViolation("append sent while a snapshot is in flight");
     }
   }
 
-  /// A snapshot was requested. Nothing is sent until it exists or a heartbeat is answered
+  /// Pauses replication until the requested snapshot is ready or a heartbeat reply arrives
   /// (raft-S1).
   void snapshotWanted() {
     probeFrom(nextIndex);
     isProbeSent = true;
   }
 
-  /// Whether the member needs a snapshot, and one at `index` would let it continue with a log that
-  /// begins after `baseIndex`.
+  /// Whether the follower needs a snapshot and one at `index` is recent enough for it to resume
+  /// from a log that starts after `baseIndex`.
   boolean needsSnapshot(long index, long baseIndex) {
     return mode == Mode.PROBE && nextIndex <= baseIndex && index >= baseIndex;
   }
 
-  /// A snapshot at `index` is being sent.
+  /// Records that the snapshot at `index` is being sent.
   void snapshotStarted(long index) {
     mode = Mode.SNAPSHOT;
     snapshotIndex = index;
   }
 
-  /// The stream of the snapshot at `index` has ended. The next append waits for the member's next
-  /// reply, so that it does not overtake the snapshot (raft-R4).
+  /// Handles the completion of the snapshot stream for `index`. Appends stay paused until the
+  /// follower's next reply so that they cannot overtake the snapshot (raft-R4).
   void snapshotSent(long index, Delivery delivery) {
     if (mode == Mode.SNAPSHOT && index == snapshotIndex) {
       probeFrom(
@@ -178,8 +178,8 @@ final class FollowerProgress {
     }
   }
 
-  /// The member holds our log up to `index`; our log begins after `baseIndex`. Returns whether the
-  /// match index has advanced.
+  /// Records that the follower's log matches up to `index`; the leader's log starts after
+  /// `baseIndex`. Returns whether the match index advanced.
   boolean matched(long index, long baseIndex) {
     while (!inFlight.isEmpty() && inFlight.getFirst().lastIndex() <= index) {
       inFlightBytes -= inFlight.removeFirst().bytes();
@@ -202,9 +202,9 @@ final class FollowerProgress {
     return isNews;
   }
 
-  /// The member refused an append that followed `rejectedIndex`. Returns false if the refusal is
-  /// outdated (raft-R8). Otherwise the next append tests whether the logs agree at `probeIndex` or
-  /// before it.
+  /// Handles the rejection of an append whose previous index was `rejectedIndex`. Returns false if
+  /// the rejection is stale (raft-R8). Otherwise the next append probes for a match at or before
+  /// `probeIndex`.
   boolean rejected(long rejectedIndex, long probeIndex) {
     boolean isCurrent =
         switch (mode) {
@@ -221,7 +221,7 @@ final class FollowerProgress {
     return isCurrent;
   }
 
-  /// Appends that were sent may be lost.
+  /// Falls back to probing, since in-flight appends may have been lost.
   void unreachable() {
     if (mode == Mode.REPLICATE) {
       probeFrom(matchIndex + 1);
@@ -232,15 +232,15 @@ final class FollowerProgress {
     confirmedRound = Math.max(confirmedRound, readRound);
   }
 
-  /// The member answered a heartbeat. Appends sent before it have arrived or are lost (raft-R2,
-  /// raft-R3).
+  /// Handles a heartbeat reply. Any append sent before the heartbeat has either arrived or been
+  /// lost (raft-R2, raft-R3).
   void heartbeatAnswered() {
     isProbeSent = false;
     isExtraAppendAllowed = isWindowFull();
   }
 
-  /// Whether a heartbeat reply calls for an append: the member lags, or has to leave PROBE
-  /// (raft-R5).
+  /// Whether a heartbeat reply should trigger an append, because the follower is lagging or still
+  /// in PROBE (raft-R5).
   boolean needsAppend(long lastIndex) {
     return matchIndex < lastIndex || mode == Mode.PROBE;
   }

@@ -18,23 +18,22 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 
-/// The leader's side of replication: knows the progress of every other member, and sends the
-/// appends and heartbeats (Raft §5.3).
+/// Replicates the leader's log: tracks the progress of every follower and sends appends and
+/// heartbeats (Raft §5.3).
 final class Followers {
   private final MemberState state;
   private final NavigableMap<MemberId, FollowerProgress> progress = new TreeMap<>();
 
-  /// Counts no member as active yet: a vote for the leader does not show that its appends arrive
-  /// (raft-E8).
+  /// All followers start out inactive, because a vote does not prove that appends are getting
+  /// through (raft-E8).
   Followers(MemberState state) {
     this.state = state;
     followMembership();
     progress.values().forEach(FollowerProgress::clearActive);
   }
 
-  /// Begins to replicate to new members of the configuration, and forgets those that left it. A
-  /// member that is added while this one leads counts as active until the next quorum check
-  /// (raft-M13).
+  /// Starts tracking members added to the configuration and stops tracking removed ones. A member
+  /// added during this leader's term is considered active until the next quorum check (raft-M13).
   void followMembership() {
     var members = state.configuration().members();
     progress.keySet().removeIf(member -> !members.contains(member));
@@ -56,7 +55,7 @@ final class Followers {
     return Optional.ofNullable(progress.get(member));
   }
 
-  /// The last index that `member` is known to hold durably.
+  /// The highest index known to be durable on `member`.
   long matchIndex(MemberId member) {
     if (member.equals(state.self())) {
       return state.writes().durableIndex();
@@ -81,7 +80,8 @@ final class Followers {
     return of(member).filter(known -> known.disk().isStalled()).isPresent();
   }
 
-  /// Whether the leader has heard from a quorum since the last call (raft-E8).
+  /// Returns whether a quorum has been active since the last call, and resets the activity flags
+  /// (raft-E8).
   boolean takeQuorumWasActive() {
     boolean wasActive =
         state
@@ -94,7 +94,7 @@ final class Followers {
     return wasActive;
   }
 
-  /// Sends each member the entries that it can take now, or the new commit index (raft-R10,
+  /// Sends each follower as many entries as flow control allows, or the new commit index (raft-R10,
   /// raft-R11).
   void replicate() {
     long last = state.log().lastIndex();
@@ -117,7 +117,7 @@ final class Followers {
             state.send(member, new Heartbeat(Math.min(known.matchIndex(), commit), readRound)));
   }
 
-  /// Processes a reply about the log. Returns whether the commit index may advance.
+  /// Handles an append reply. Returns whether the commit index might advance as a result.
   boolean answered(FollowerProgress known, AppendReply reply) {
     return switch (reply) {
       case Matched(var matchIndex) ->
@@ -131,8 +131,8 @@ final class Followers {
     };
   }
 
-  /// Processes a heartbeat reply. A member that lags gets one more append, because earlier ones may
-  /// be lost (raft-R2, raft-R3, raft-R5).
+  /// Handles a heartbeat reply. A lagging follower is sent another append in case earlier ones were
+  /// lost (raft-R2, raft-R3, raft-R5).
   void heartbeatAnswered(MemberId member, FollowerProgress known, HeartbeatReply reply) {
     known.roundConfirmed(reply.readRound());
     known.disk().reported(reply.diskLatencyTicks());
@@ -145,8 +145,9 @@ final class Followers {
     }
   }
 
-  /// The last index where this log may agree with a member whose log contains `probeAt` (raft-R7).
-  /// If all retained entries are of later terms, the logs part somewhere in the dropped prefix.
+  /// Returns the highest index at which this log can match a follower's log that contains `probeAt`
+  /// (raft-R7). If every retained entry has a higher term, the logs diverge within the dropped
+  /// prefix.
   private long agreeingIndex(EntryId probeAt) {
     LogView log = state.log();
     EntryId base = log.base();
@@ -155,7 +156,7 @@ final class Followers {
         : log.lastAtMost(probeAt.index(), probeAt.term()).index();
   }
 
-  /// Sends entries that have been read from the log on disk.
+  /// Sends entries that were read from disk.
   void logRead(LogRead read, List<Entry> entries) {
     FollowerProgress known = progress.get(read.follower());
     if (known != null
@@ -166,7 +167,7 @@ final class Followers {
     }
   }
 
-  /// A snapshot for `peer` exists. Offers it, if the peer still needs it.
+  /// Offers a newly available snapshot to `peer` if it still needs one.
   void snapshotReady(MemberId peer, SnapshotMarker snapshot) {
     FollowerProgress known = progress.get(peer);
     long index = snapshot.id().index();
@@ -178,16 +179,17 @@ final class Followers {
     }
   }
 
-  /// The voter with the highest match index among those whose disk is not stalled.
+  /// The voter with the highest match index, excluding voters with a stalled disk.
   Optional<MemberId> mostAdvancedVoter() {
     return mostAdvancedVoter(member -> !isDiskStalled(member));
   }
 
-  /// The voter that should take over from this leader, whose disk is stalled (raft-H3).
+  /// Picks the voter to transfer leadership to when the leader's disk is stalled (raft-H3).
   ///
-  /// There is one only if healthy members form a quorum without the leader, because a vote needs a
-  /// disk. A member is healthy if its latency is below `limitTicks` and it has synced an entry that
-  /// the leader has yet to apply. An idle member reports no latency even if its disk hangs.
+  /// Returns empty unless the healthy members form a quorum without the leader, since voting
+  /// requires a disk write. A member is healthy if its latency is below `limitTicks` and it has
+  /// synced an entry that the leader has not applied yet. The second condition is needed because an
+  /// idle member reports no latency even if its disk is hung.
   Optional<MemberId> healthySuccessor(long limitTicks) {
     Predicate<MemberId> isHealthy =
         member ->
@@ -203,9 +205,9 @@ final class Followers {
         .max(Comparator.comparingLong(this::matchIndex));
   }
 
-  /// Sends one append and returns true. Returns false if the entries must be read from disk first,
-  /// or if the log has dropped them. In the latter case the member needs a snapshot, which is
-  /// requested only if the member is alive (raft-S1).
+  /// Sends one append and returns true, or returns false if the entries must first be read from
+  /// disk or have been dropped from the log. In the latter case it requests a snapshot, but only
+  /// for a recently active follower (raft-S1).
   private boolean append(MemberId member, FollowerProgress known) {
     LogView log = state.log();
     long next = known.nextIndex();

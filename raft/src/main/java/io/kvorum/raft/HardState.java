@@ -2,9 +2,9 @@ package io.kvorum.raft;
 
 import io.kvorum.invariant.Invariant;
 
-/// What a member must remember across a crash, besides its log. The ballot must be durable before
-/// any message that depends on it is sent; the commit index alone needs no fsync (spec/raft.md
-/// §3.2).
+/// The state that must survive a crash in addition to the log. The term and vote must be durable
+/// before any message that depends on them is sent; a change to the commit index alone does not
+/// require an fsync (spec/raft.md §3.2).
 public record HardState(Ballot ballot, long commitIndex) {
   public static final HardState NONE = new HardState(Ballot.NONE, 0);
 

@@ -6,16 +6,16 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.function.Consumer;
 
-/// Messages that promise something durable, held back until storage has completed the state that
-/// they depend on (spec/raft.md §3.2, raft-A3). They are sent in the order in which they came.
+/// Holds outgoing messages until the state they acknowledge is durable (spec/raft.md §3.2,
+/// raft-A3), then releases them in FIFO order.
 ///
-/// A message waits for the command that contains the newest state at the time the message was
-/// written. If that state is overwritten before it is durable, the message waits for the command
-/// that overwrites it. What is durable when a message leaves is therefore never older than what the
-/// message says.
+/// A message waits for the storage command that covers the latest state at the time it was queued.
+/// If that state is overwritten before it becomes durable, the message waits for the overwriting
+/// command instead. The durable state is therefore never older than what a released message
+/// reports.
 final class HeldMessages {
-  /// Only a stalled disk reaches this limit. The oldest message is then dropped, which is as safe
-  /// as losing it in the network (raft-H6).
+  /// Only reached when the disk is stalled. The oldest message is then dropped, which is equivalent
+  /// to losing it in the network (raft-H6).
   static final int MAX_MESSAGES = 4096;
 
   private static final long NOT_YET_WRITTEN = Long.MAX_VALUE;
@@ -34,7 +34,7 @@ final class HeldMessages {
 
   private final Deque<Held> held = new ArrayDeque<>();
 
-  /// Holds `envelope` until the next command that contains the log up to `index` completes.
+  /// Holds `envelope` until the next command that covers the log up to `index` completes.
   void holdUntilWritten(Envelope envelope, long index) {
     add(new Held(envelope, index, NOT_YET_WRITTEN));
   }
@@ -51,14 +51,14 @@ final class HeldMessages {
     held.addLast(message);
   }
 
-  /// The log was truncated and ends with `index` now.
+  /// Handles a log truncation that leaves `index` as the last index.
   void truncatedTo(long index) {
     for (Held message : held) {
       message.index = Math.min(message.index, index);
     }
   }
 
-  /// The command `sequence` contains the ballot, and the log up to `writtenIndex`.
+  /// Records that command `sequence` covers the term, the vote, and the log up to `writtenIndex`.
   void written(long sequence, long writtenIndex) {
     for (Iterator<Held> newest = held.descendingIterator(); newest.hasNext(); ) {
       Held message = newest.next();
@@ -71,7 +71,7 @@ final class HeldMessages {
     }
   }
 
-  /// The messages that wait for command `sequence`.
+  /// The messages waiting for command `sequence`.
   List<Envelope> restingOn(long sequence) {
     return held.stream()
         .filter(message -> message.sequence == sequence)
@@ -79,7 +79,7 @@ final class HeldMessages {
         .toList();
   }
 
-  /// Passes on the messages that wait for commands up to `completedSequence`.
+  /// Releases the messages waiting for commands up to `completedSequence`.
   void release(long completedSequence, Consumer<Envelope> receiver) {
     while (!held.isEmpty() && held.getFirst().sequence <= completedSequence) {
       receiver.accept(held.removeFirst().envelope);

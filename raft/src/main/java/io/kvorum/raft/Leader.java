@@ -14,8 +14,8 @@ import java.util.List;
 import java.util.NavigableMap;
 import java.util.Optional;
 
-/// Leads one term: accepts proposals, replicates and commits entries, and confirms reads. This
-/// state exists only while the member leads.
+/// The leader role for a single term: accepts proposals, replicates and commits entries, and
+/// confirms reads. Discarded when the member steps down.
 final class Leader implements Role {
   private final MemberState state;
   private final Followers followers;
@@ -27,8 +27,8 @@ final class Leader implements Role {
   private int heartbeatElapsedTicks;
   private int quorumElapsedTicks;
 
-  /// Starts to lead by appending an empty entry of the new term, because only an entry of its own
-  /// term lets a leader commit the entries before it (raft-E10).
+  /// Starts the term by appending a no-op entry, because a leader can commit entries from earlier
+  /// terms only by committing one from its own (raft-E10).
   Leader(MemberState state) {
     this.state = state;
     this.followers = new Followers(state);
@@ -74,7 +74,7 @@ final class Leader implements Role {
     return true;
   }
 
-  /// Appends a command, or returns why it is refused (raft-B1).
+  /// Appends a command, or returns the reason for rejecting it (raft-B1).
   Optional<ProposalRefusal> propose(ByteString payload) {
     Optional<ProposalRefusal> refusal = refusalOf(payload);
     if (refusal.isEmpty()) {
@@ -83,7 +83,7 @@ final class Leader implements Role {
     return refusal;
   }
 
-  /// Appends a membership change, or returns why it is refused (raft-M3, raft-M4).
+  /// Appends a membership change, or returns the reason for rejecting it (raft-M3, raft-M4).
   Optional<ProposalRefusal> propose(ConfigChange change, ByteString payload) {
     if (pendingConfigurationIndex > state.commits().applied()) {
       return Optional.of(ProposalRefusal.CHANGE_PENDING);
@@ -115,9 +115,9 @@ final class Leader implements Role {
     pendingConfigurationIndex = state.log().lastIndex();
   }
 
-  /// Proposes to leave a joint configuration once it is applied, if the configuration asks the
-  /// leader to do so (raft-M7). The proposal has an empty payload. A new leader finishes what the
-  /// old one began.
+  /// Proposes leaving an `autoLeave` joint configuration once it has been applied (raft-M7). The
+  /// entry has an empty payload. This also lets a new leader complete a change started by its
+  /// predecessor.
   private void leaveJointIfDue() {
     if (state.configuration().autoLeave()
         && pendingConfigurationIndex <= state.commits().applied()
@@ -132,20 +132,20 @@ final class Leader implements Role {
     uncommittedBytes += payload.size();
   }
 
-  /// Makes room for proposals. Entries of earlier terms were never counted, so the sum stops at
-  /// zero.
+  /// Releases applied bytes from the uncommitted size limit. Clamped at zero because entries from
+  /// earlier terms were never counted.
   void applied(long freedBytes) {
     uncommittedBytes = Math.max(0, uncommittedBytes - freedBytes);
     leaveJointIfDue();
   }
 
-  /// Transfers the leadership to `target`, or returns why it cannot.
+  /// Starts a leadership transfer to `target`, or returns the reason for rejecting it.
   Optional<ProposalRefusal> transferTo(MemberId target) {
     return transfer.begin(target);
   }
 
-  /// Accepts a read of `origin`, and answers once a quorum has confirmed this leadership (raft-RI1,
-  /// raft-RI2).
+  /// Queues a read index request from `origin`, to be completed once a quorum has confirmed
+  /// leadership (raft-RI1, raft-RI2).
   void read(MemberId origin, long token) {
     if (reads.isFull()) {
       abortRead(new ReadIndexQueue.Read(origin, token, 0, 0));
@@ -195,8 +195,8 @@ final class Leader implements Role {
     followers.of(peer).ifPresent(FollowerProgress::unreachable);
   }
 
-  /// Commits the entries that a quorum holds durably, if the last of them is of this term (Raft
-  /// §5.4.2; raft-R9).
+  /// Commits the entries that are durable on a quorum, provided that the last one is from the
+  /// current term (Raft §5.4.2; raft-R9).
   void advanceCommit() {
     long reached = state.quorum().reachedBy(followers::matchIndex);
     if (reached > state.commits().committed() && state.log().termAt(reached) == state.term()) {
@@ -205,7 +205,7 @@ final class Leader implements Role {
     }
   }
 
-  /// A new configuration is in force. Its quorum may hold more than what is committed so far
+  /// Handles a newly applied configuration, whose quorum may allow the commit index to advance
   /// (raft-R10).
   void reconfigured() {
     followers.followMembership();
@@ -213,9 +213,9 @@ final class Leader implements Role {
     transfer.reconfigured();
   }
 
-  /// Called before the leader steps down because a configuration change has removed its vote. Tells
-  /// all members that the change is committed, and the most advanced voter to campaign at once
-  /// (raft-M10).
+  /// Called before stepping down when a configuration change removes the leader from the voters.
+  /// Notifies all members that the change is committed and tells the most up-to-date voter to
+  /// campaign immediately (raft-M10).
   void leaveOffice() {
     followers.replicate();
     followers
@@ -223,7 +223,7 @@ final class Leader implements Role {
         .ifPresent(successor -> state.send(successor, new TimeoutNow(state.log().last())));
   }
 
-  /// Sends what was collected since the last drain: one read round, and one append per peer
+  /// Sends the work batched since the last drain: one read round and one append per peer
   /// (raft-R11).
   void sendPending() {
     if (reads.startRound()) {
@@ -237,7 +237,7 @@ final class Leader implements Role {
         this::confirmRead);
   }
 
-  /// Ends the leadership, and aborts the reads that wait for it (raft-RI5).
+  /// Aborts all pending reads on stepping down (raft-RI5).
   void resign() {
     reads.abort(this::abortRead);
   }

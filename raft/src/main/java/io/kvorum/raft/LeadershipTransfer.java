@@ -5,16 +5,16 @@ import io.kvorum.raft.membership.MemberId;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/// The transfer of the leadership to another voter, on request (thesis §3.10; raft-L1 to raft-L5)
-/// or because the leader's disk is stalled (raft-H3).
+/// Transfers leadership to another voter, either on request (thesis §3.10; raft-L1 to raft-L5) or
+/// because the leader's disk is stalled (raft-H3).
 ///
-/// While a transfer is pending the leader appends nothing, so that the target can catch up. Once
-/// the target's log ends where the leader's does, the leader tells the target to campaign. The
-/// transfer is given up after an election timeout.
+/// The leader stops appending while a transfer is pending so that the target can catch up. Once the
+/// target's log matches the leader's, the leader tells it to campaign. The transfer is aborted
+/// after one election timeout.
 final class LeadershipTransfer {
   private final MemberState state;
   private final Followers followers;
-  // Null unless a transfer is pending, which is rare.
+  // Null unless a transfer is pending.
   private @Nullable MemberId target;
   private int elapsedTicks;
   private int backoffTicks;
@@ -28,7 +28,8 @@ final class LeadershipTransfer {
     return target != null;
   }
 
-  /// Starts a transfer to `successor` in place of any other, or returns why it cannot.
+  /// Starts a transfer to `successor`, superseding any pending transfer, or returns the reason for
+  /// rejecting it.
   Optional<ProposalRefusal> begin(MemberId successor) {
     if (successor.equals(state.self())
         || !state.configuration().isVoter(successor)
@@ -54,9 +55,9 @@ final class LeadershipTransfer {
     }
   }
 
-  /// The successor must be at least twice as fast, so that the leadership does not bounce between
-  /// disks that are all close to the timeout. A failed attempt is followed by a pause of the same
-  /// length, in which proposals are accepted again.
+  /// The successor's disk must be at least twice as fast, so that leadership does not flap between
+  /// disks that are all close to the timeout. After a failed attempt the leader backs off for one
+  /// more election timeout, during which it accepts proposals again.
   private void beginIfDiskStalled() {
     int timeoutTicks = state.options().election().timeoutTicks();
     long waitTicks = state.disk().waitTicks();
@@ -69,14 +70,14 @@ final class LeadershipTransfer {
     }
   }
 
-  /// A new configuration is in force, and the target may have lost its vote (raft-L4).
+  /// Aborts the transfer if the target is not a voter in the new configuration (raft-L4).
   void reconfigured() {
     if (target != null && !state.configuration().isVoter(target)) {
       target = null;
     }
   }
 
-  /// Tells the target to campaign, if it is `member` and its log has caught up (raft-L3).
+  /// Tells `member` to campaign if it is the target and has caught up (raft-L3).
   void acknowledged(MemberId member) {
     if (member.equals(target) && followers.matchIndex(member) == state.log().lastIndex()) {
       state.send(member, new TimeoutNow(state.log().last()));

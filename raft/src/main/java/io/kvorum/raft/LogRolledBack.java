@@ -1,7 +1,7 @@
 package io.kvorum.raft;
 
-/// The leader relies on entries that this member has acknowledged and no longer has. Its disk was
-/// rolled back or replaced, so it may also have forgotten votes, and must stop (raft-M12).
+/// Thrown when this member no longer has entries that it acknowledged to the leader. Its disk was
+/// rolled back or replaced, so it may have lost votes as well and must halt (raft-M12).
 public final class LogRolledBack extends RuntimeException {
   public LogRolledBack(long commitIndex, long lastIndex) {
     super(

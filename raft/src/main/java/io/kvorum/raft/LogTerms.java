@@ -4,30 +4,31 @@ import io.kvorum.invariant.Invariant;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Knows the term of every entry that the log retains. It stores only where each term begins,
-/// because terms never decrease along a log: a log of millions of entries has a handful of terms.
-/// The base is the id of the last entry that was dropped.
+/// Maps each retained log index to its term. Terms never decrease along the log, so only the first
+/// entry of each term is stored; a log with millions of entries typically has just a few. The base
+/// is the id of the last dropped entry.
 public final class LogTerms {
   /// The first id of each term, in ascending order. The first element is the base.
   private final List<EntryId> starts = new ArrayList<>();
 
-  /// @param runStarts the first id of every further term after `base`, ascending
+  /// @param runStarts the first id of each term that starts after `base`, in ascending order
   public LogTerms(EntryId base, List<EntryId> runStarts) {
     starts.add(base);
     runStarts.forEach(this::append);
   }
 
-  /// The id of the entry before the first one.
+  /// The id of the entry preceding the first retained entry.
   public EntryId base() {
     return starts.getFirst();
   }
 
-  /// The term of a retained index, the base included.
+  /// The term at a retained index or at the base.
   public long termAt(long index) {
     return starts.get(runOf(index)).term();
   }
 
-  /// The last index up to `index` whose term is at most `term`; the base if there is none.
+  /// The last entry at or before `index` whose term is at most `term`, or the base if there is
+  /// none.
   EntryId lastAtMost(long index, long term) {
     long last = index;
     for (int run = runOf(index); run >= 0; run--) {
@@ -49,7 +50,7 @@ public final class LogTerms {
     }
   }
 
-  /// Truncates the log: removes `index` and everything after it.
+  /// Removes `index` and all later entries.
   public void truncateFrom(long index) {
     Invariant.check(index > base().index(), "truncation at %d reaches the base %s", index, base());
     while (starts.size() > 1 && starts.getLast().index() >= index) {
@@ -57,7 +58,7 @@ public final class LogTerms {
     }
   }
 
-  /// Makes `index` the base.
+  /// Drops the prefix, making `index` the new base.
   public void dropTo(long index) {
     EntryId base = new EntryId(termAt(index), index);
     while (starts.size() > 1 && starts.get(1).index() <= index) {
@@ -66,13 +67,13 @@ public final class LogTerms {
     starts.set(0, base);
   }
 
-  /// The first id of every further term after the base, ascending.
+  /// The first id of each term that starts after the base, in ascending order.
   public List<EntryId> further() {
     return List.copyOf(starts.subList(1, starts.size()));
   }
 
   private int runOf(long index) {
-    Invariant.check(index >= base().index(), "index %d lies before the base %s", index, base());
+    Invariant.check(index >= base().index(), "index %d precedes the base %s", index, base());
     int run = starts.size() - 1;
     while (starts.get(run).index() > index) {
       run--;

@@ -6,17 +6,17 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 
-/// What the core knows of the log without reading a disk: the term of every retained index, the
-/// payloads of the newest entries, and which configuration entries are not applied yet.
+/// The core's in-memory view of the log: the term of every retained index, the payloads of recent
+/// entries, and the indexes of unapplied configuration entries.
 ///
-/// Entries appended here are not durable yet; [WriteLedger] knows how far storage has written them.
+/// Appending here does not make an entry durable; [WriteLedger] tracks what has been persisted.
 final class LogView {
   private LogTerms terms;
   private EntryWindow window;
   private final Deque<Long> unappliedConfigurations = new ArrayDeque<>();
 
-  /// A log that begins right after `base`, the id of the last dropped entry. The payloads from
-  /// `windowIndex` on are in memory.
+  /// Creates a log that starts after `base`, the id of the last dropped entry. Payloads are held in
+  /// memory starting at `windowIndex`.
   LogView(EntryId base, List<EntryId> runStarts, long windowIndex) {
     terms = new LogTerms(base, runStarts);
     window = new EntryWindow(windowIndex);
@@ -34,13 +34,13 @@ final class LogView {
     return idAt(lastIndex());
   }
 
-  /// The id at an index that is retained or is the base.
+  /// The id at a retained index or at the base.
   EntryId idAt(long index) {
     return new EntryId(termAt(index), index);
   }
 
   long termAt(long index) {
-    Invariant.check(index <= lastIndex(), "index %d lies after the last, %d", index, lastIndex());
+    Invariant.check(index <= lastIndex(), "index %d is past the last index %d", index, lastIndex());
     return terms.termAt(index);
   }
 
@@ -48,13 +48,13 @@ final class LogView {
     return index >= base().index() && index <= lastIndex();
   }
 
-  /// Whether the log contains this very entry, or dropped it last.
+  /// Whether `id` matches a retained entry or the base.
   boolean holds(EntryId id) {
     return isRetained(id.index()) && terms.termAt(id.index()) == id.term();
   }
 
-  /// The last id up to `index` whose term is at most `term`. A peer whose log has `term` at `index`
-  /// may still agree with this log there (raft-R7).
+  /// The last entry at or before `index` whose term is at most `term`. This is the highest possible
+  /// match with a peer whose log has `term` at `index` (raft-R7).
   EntryId lastAtMost(long index, long term) {
     return terms.lastAtMost(Math.clamp(index, base().index(), lastIndex()), term);
   }
@@ -76,7 +76,7 @@ final class LogView {
     }
   }
 
-  /// Drops all entries. The next one follows `newBase`.
+  /// Drops all entries and restarts the log after `newBase`.
   void replaceWith(EntryId newBase) {
     terms = new LogTerms(newBase, List.of());
     window = new EntryWindow(newBase.index() + 1);
@@ -92,7 +92,8 @@ final class LogView {
     return window.get(index);
   }
 
-  /// The entries of `[fromIndex, toIndex)` up to `maxBytes` of payload, but at least one.
+  /// Returns entries in `[fromIndex, toIndex)`, limited to `maxBytes` of payload but always at
+  /// least one.
   List<Entry> slice(long fromIndex, long toIndex, long maxBytes) {
     if (fromIndex >= toIndex) {
       return List.of();
@@ -110,12 +111,12 @@ final class LogView {
     return entries;
   }
 
-  /// Whether a configuration entry up to `commitIndex` is not applied yet (raft-E2).
+  /// Whether there is an unapplied configuration entry at or before `commitIndex` (raft-E2).
   boolean hasUnappliedConfiguration(long commitIndex) {
     return !unappliedConfigurations.isEmpty() && unappliedConfigurations.getFirst() <= commitIndex;
   }
 
-  /// The newest configuration entry up to `commitIndex` that is not applied yet, or 0.
+  /// The index of the last unapplied configuration entry at or before `commitIndex`, or 0.
   long lastConfigurationUpTo(long commitIndex) {
     long last = 0;
     for (long index : unappliedConfigurations) {
@@ -126,7 +127,7 @@ final class LogView {
     return last;
   }
 
-  /// The first configuration entry after `index` that is not applied yet, or the end of the log.
+  /// The index of the first unapplied configuration entry after `index`, or the end of the log.
   long firstConfigurationAfter(long index) {
     for (long configuration : unappliedConfigurations) {
       if (configuration > index) {
@@ -136,8 +137,8 @@ final class LogView {
     return window.endIndex();
   }
 
-  /// The highest index that the log itself proves to be committed, or 0. The proof is that a leader
-  /// appends a configuration entry only after it has applied the one before (raft-RC4, raft-M8).
+  /// The highest index that can be inferred to be committed from the log alone, or 0. A leader
+  /// appends a configuration entry only after applying the previous one (raft-RC4, raft-M8).
   long commitProvenByConfigurations() {
     if (unappliedConfigurations.size() < 2) {
       return 0;
@@ -146,7 +147,7 @@ final class LogView {
     return indexes[indexes.length - 2];
   }
 
-  /// Everything up to `index` is applied. Removes payloads beyond the limits of `tail` from memory.
+  /// Marks entries up to `index` as applied and evicts payloads that exceed the `tail` limits.
   void applied(long index, RaftOptions.Tail tail) {
     while (!unappliedConfigurations.isEmpty() && unappliedConfigurations.getFirst() <= index) {
       unappliedConfigurations.removeFirst();
@@ -159,16 +160,16 @@ final class LogView {
     }
   }
 
-  /// The last index whose payload is no longer in memory. The prefix may be dropped up to here.
+  /// The last index whose payload has been evicted. The prefix can be dropped up to this index.
   long evictedTo() {
     return window.firstIndex() - 1;
   }
 
-  /// Drops the prefix up to and including `index`. Its payloads must have left memory already.
+  /// Drops the prefix up to and including `index`. Its payloads must already be evicted.
   void dropTo(long index) {
     Invariant.check(
         index <= evictedTo(),
-        "the prefix up to %d is dropped, but only entries up to %d have left memory",
+        "cannot drop the prefix up to %d: entries are only evicted up to %d",
         index,
         evictedTo());
     terms.dropTo(index);

@@ -6,9 +6,9 @@ import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.quorum.Quorum;
 import java.util.Optional;
 
-/// The state of a member that outlives its roles: ballot, log and configuration, and how far the
-/// log is written, committed and applied. The roles change this state, and add the work they decide
-/// on to its [Effects].
+/// The Raft state shared by all roles: term and vote, log, configuration, and the written,
+/// committed and applied indexes. Roles mutate this state and record the resulting work in its
+/// [Effects].
 final class MemberState {
   private final MemberId self;
   private final RaftOptions options;
@@ -77,10 +77,13 @@ final class MemberState {
     return ballot;
   }
 
-  /// Enters a later term, in which this member has not voted. A vote never changes within a term
-  /// (raft-T4).
+  /// Advances to a higher term and clears the vote. A vote never changes within a term (raft-T4).
   void enterTerm(long term) {
-    Invariant.check(term > ballot.term(), "term %d does not follow term %d", term, ballot.term());
+    Invariant.check(
+        term > ballot.term(),
+        "term %d is not higher than the current term %d",
+        term,
+        ballot.term());
     ballot = new Ballot(term, Optional.empty());
   }
 
@@ -96,8 +99,8 @@ final class MemberState {
     return configuration;
   }
 
-  /// The index of the entry that set the current configuration. After a restart, it is the index
-  /// that was applied at the start, which may be higher.
+  /// The index of the entry that established the current configuration. After a restart this is the
+  /// applied index at startup, which can be higher.
   long configurationIndex() {
     return configurationIndex;
   }
@@ -109,7 +112,7 @@ final class MemberState {
   void configure(long index, Configuration applied) {
     Invariant.check(
         index > configurationIndex,
-        "configuration of entry %d does not follow that of entry %d",
+        "configuration at index %d is not newer than the current one at index %d",
         index,
         configurationIndex);
     configuration = applied;
@@ -117,9 +120,9 @@ final class MemberState {
     quorum = Quorum.of(applied);
   }
 
-  /// Replaces the whole log by a snapshot, and returns the sequence of the storage command that
-  /// will record this. The snapshot's configuration is in force at once, but no entries are handed
-  /// out until the state machine has installed the snapshot (raft-S5, raft-A5).
+  /// Replaces the entire log with a snapshot and returns the sequence of the storage command that
+  /// will persist the change. The snapshot's configuration takes effect immediately, but no entries
+  /// are delivered until the state machine has installed the snapshot (raft-S5, raft-A5).
   long replaceLog(SnapshotMarker snapshot) {
     long index = snapshot.id().index();
     log.replaceWith(snapshot.id());
@@ -129,13 +132,12 @@ final class MemberState {
     return writes.replacedBy(snapshot);
   }
 
-  /// Sends a message that promises nothing about this member's disk.
+  /// Sends a message that does not depend on durable local state.
   void send(MemberId to, RaftMessage message) {
     effects.send(new Envelope(self, to, term(), message));
   }
 
-  /// Sends a message once the current log and ballot of this member are durable (spec/raft.md
-  /// §3.2).
+  /// Sends a message once the current log, term and vote are durable (spec/raft.md §3.2).
   void sendWhenDurable(MemberId to, RaftMessage message) {
     sendWhenDurable(new Envelope(self, to, term(), message));
   }

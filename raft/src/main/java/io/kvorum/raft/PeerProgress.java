@@ -1,13 +1,13 @@
 package io.kvorum.raft;
 
-/// How far a leader has replicated its log to another member.
+/// The leader's replication progress for one follower.
 ///
-/// @param matchIndex the member durably holds the leader's log up to this index
-/// @param nextIndex the next entry to send
-/// @param inFlight number of appends that were sent and not answered
-/// @param isPaused whether the leader must wait for a reply before it sends more
-/// @param isRecentlyActive whether the leader has heard from the member since its last quorum check
-/// @param isDiskStalled whether the member has reported a stalled disk (raft-H1)
+/// @param matchIndex the highest index known to be durable on the follower
+/// @param nextIndex the index of the next entry to send
+/// @param inFlight the number of unacknowledged appends
+/// @param isPaused whether the leader must wait for a reply before sending more
+/// @param isRecentlyActive whether the follower has replied since the last quorum check
+/// @param isDiskStalled whether the follower has reported a stalled disk (raft-H1)
 public record PeerProgress(
     Mode mode,
     long matchIndex,
@@ -18,11 +18,11 @@ public record PeerProgress(
     boolean isDiskStalled) {
   /// How the leader sends appends (raft-R1 to raft-R4).
   public enum Mode {
-    /// The leader looks for the last entry that both logs contain; at most one append is in flight.
+    /// The leader is searching for the last matching entry; at most one append is in flight.
     PROBE,
-    /// The logs agree; appends are pipelined within the window.
+    /// The logs match; appends are pipelined up to the in-flight window.
     REPLICATE,
-    /// A snapshot is being sent, and no appends.
+    /// A snapshot is being sent; appends are paused.
     SNAPSHOT
   }
 }

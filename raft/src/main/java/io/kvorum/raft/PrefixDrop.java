@@ -2,8 +2,8 @@ package io.kvorum.raft;
 
 import java.util.OptionalLong;
 
-/// Drops the log's prefix in an order that survives a crash: first a marker that says where the
-/// remaining log begins becomes durable, then the prefix is dropped (spec/raft.md §3.2, raft-S10).
+/// Compacts the log in a crash-safe order: first persists a marker recording where the remaining
+/// log starts, then drops the prefix (spec/raft.md §3.2, raft-S10).
 final class PrefixDrop {
   private final MemberState state;
   private OptionalLong markerSequence = OptionalLong.empty();
@@ -13,10 +13,9 @@ final class PrefixDrop {
     this.state = state;
   }
 
-  /// The state store durably contains everything up to `index`. The log drops its prefix up to
-  /// there, except for the tail. The marker must name the configuration that was in force at its
-  /// own index. If the configuration has changed after that index, nothing is dropped until a later
-  /// call.
+  /// Drops the prefix up to `index`, which the state store has persisted, except for the retained
+  /// tail. The marker must carry the configuration in effect at its own index, so if the
+  /// configuration has changed since then, compaction is deferred to a later call.
   void stateDurable(long index) {
     LogView log = state.log();
     long target = Math.min(index, log.evictedTo());

@@ -1,21 +1,22 @@
 package io.kvorum.raft;
 
-/// Why a proposal was refused. It is certainly in no log, so the proposer may try again.
+/// The reason a proposal was rejected. A rejected proposal was never appended to any log, so it is
+/// safe to retry.
 public enum ProposalRefusal {
-  /// No leader is known.
+  /// There is no known leader.
   NO_LEADER,
-  /// The asked member does not lead, and does not forward this kind of proposal.
+  /// This member is not the leader and does not forward this kind of proposal.
   NOT_LEADER,
-  /// Too much payload is proposed and not yet applied (raft-B1).
+  /// The total size of proposed but unapplied entries is at its limit (raft-B1).
   UNCOMMITTED_LIMIT,
-  /// An earlier membership change is not applied yet (raft-M3).
+  /// An earlier membership change has not been applied yet (raft-M3).
   CHANGE_PENDING,
-  /// The membership change does not lead to a legal configuration (raft-M1, raft-M4).
+  /// The membership change would result in an invalid configuration (raft-M1, raft-M4).
   CHANGE_ILLEGAL,
-  /// The leader is transferring its leadership (raft-L2).
+  /// A leadership transfer is in progress (raft-L2).
   TRANSFERRING,
-  /// The target of a transfer has to be a voter other than the leader (raft-L1), and its disk must
-  /// not be stalled (raft-H5).
+  /// The transfer target is the leader itself, is not a voter (raft-L1), or has a stalled disk
+  /// (raft-H5).
   TRANSFER_TARGET,
   /// The member is shutting down.
   STOPPED

@@ -29,14 +29,15 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.random.RandomGenerator;
 
-/// One member of a Raft group as a state machine: [#step] takes an input, [#drain] returns the work
-/// that follows. The same start, inputs and seed give the same effects.
+/// The Raft protocol for one member, as a deterministic state machine: [#step] processes an input
+/// and [#drain] returns the resulting work. The same initial state, inputs and seed always produce
+/// the same effects.
 ///
-/// All inputs between two drains form one batch: their proposals become one storage command and one
-/// append per peer (raft-R11), their reads share one round (raft-RI2).
+/// Inputs between two drains are batched: proposals are combined into one storage command and one
+/// append per peer (raft-R11), and reads share one confirmation round (raft-RI2).
 ///
-/// A member starts as a follower. If it is the only voter it campaigns at once, because nobody else
-/// can be the leader. Owned by the thread `raft`.
+/// A member starts as a follower and campaigns immediately if it is the only voter. Confined to the
+/// `raft` thread.
 public final class RaftCore {
   private final MemberState state;
   private final Elections elections;
@@ -44,10 +45,10 @@ public final class RaftCore {
   private final SnapshotInstall snapshotInstall;
   private Ready.RoleChange lastRole;
 
-  /// Starts a member from its recovered state.
+  /// Creates a core from recovered state.
   ///
-  /// @param random used for election timeouts only
-  /// @throws StartRefused if the recovered parts contradict each other
+  /// @param random used only for election timeouts
+  /// @throws StartRefused if the recovered state is inconsistent
   public RaftCore(MemberId self, RaftOptions options, StartState start, RandomGenerator random) {
     this(new MemberState(self, options, start, start.openLog()), random);
   }
@@ -107,8 +108,8 @@ public final class RaftCore {
     }
   }
 
-  /// Returns the work that was collected since the last drain. It contains at most one storage
-  /// command; if there is more to write, the next drain returns the next command.
+  /// Returns the work accumulated since the last drain. The result has at most one storage command;
+  /// any remaining writes are returned by the next drain.
   public Ready drain() {
     if (elections.role() instanceof Leader leader) {
       leader.sendPending();
@@ -143,13 +144,13 @@ public final class RaftCore {
     return state.commits().applied();
   }
 
-  /// How long this member waits for its disk. From an election timeout on, the disk is stalled
-  /// (raft-H1).
+  /// The current disk latency. The disk is considered stalled once this reaches the election
+  /// timeout (raft-H1).
   public long diskLatencyTicks() {
     return state.disk().latencyTicks();
   }
 
-  /// The replication progress of every other member; empty unless this member leads.
+  /// The replication progress of every follower; empty unless this member is the leader.
   public NavigableMap<MemberId, PeerProgress> progress() {
     return elections.role() instanceof Leader leader ? leader.progress() : new TreeMap<>();
   }
@@ -162,7 +163,7 @@ public final class RaftCore {
     return elections.role();
   }
 
-  /// Whether no storage command is outstanding or waits to be drained.
+  /// Whether no storage command is in flight or waiting to be drained.
   public boolean isStorageIdle() {
     return state.writes().isIdle(state.ballot());
   }
@@ -241,7 +242,7 @@ public final class RaftCore {
           AppendAcceptor.accept(state, append)
               .ifPresent(reply -> state.sendWhenDurable(from, reply));
       case Heartbeat(var commitIndex, var readRound) -> {
-        if (commitIndex > state.log().lastIndex()) { // a leader never sends more than has matched
+        if (commitIndex > state.log().lastIndex()) { // the leader caps it at the match index
           throw new LogRolledBack(commitIndex, state.log().lastIndex());
         }
         state.commits().commitTo(commitIndex);
@@ -305,7 +306,8 @@ public final class RaftCore {
     }
   }
 
-  /// Aborts the oldest forwarded read, whose answer was probably lost, to make room for a new one.
+  /// Makes room for a new read by aborting the oldest forwarded one, whose response was probably
+  /// lost.
   private void giveUpOldest(Set<Long> forwardedReads) {
     long oldest = forwardedReads.iterator().next();
     forwardedReads.remove(oldest);
@@ -330,8 +332,8 @@ public final class RaftCore {
     }
   }
 
-  /// Sends a message whose storage command has completed. A message to this member itself is its
-  /// own vote, which is durable now and therefore counts.
+  /// Sends a message whose storage command has completed. A self-addressed message is this member's
+  /// own vote, which can be counted now that it is durable.
   private void release(Envelope envelope) {
     if (envelope.to().equals(state.self())) {
       receive(envelope);
@@ -340,12 +342,12 @@ public final class RaftCore {
     }
   }
 
-  /// While a snapshot waits to be installed, its configuration is already in force. Reports about
-  /// older configurations are ignored then.
+  /// A snapshot's configuration takes effect before the snapshot is installed, so older
+  /// configurations applied in the meantime are ignored.
   private void configurationApplied(long index, Configuration configuration) {
     Invariant.check(
         index <= state.commits().committed(),
-        "configuration of entry %d was applied, but only entries up to %d are committed",
+        "applied configuration at index %d is beyond the commit index %d",
         index,
         state.commits().committed());
     if (!state.commits().isInstalling()) {

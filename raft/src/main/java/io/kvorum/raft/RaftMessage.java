@@ -5,12 +5,13 @@ import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.quorum.VoteTally.Answer;
 import java.util.List;
 
-/// The messages that members send to each other. The [Envelope] names sender, receiver and term.
+/// A Raft protocol message. The enclosing [Envelope] carries the sender, recipient and term.
 public sealed interface RaftMessage {
-  /// Sent only by the leader of the envelope's term. A member that accepts it follows the sender.
+  /// A message sent only by the leader of the envelope's term. Accepting one makes the recipient a
+  /// follower of the sender.
   sealed interface FromLeader extends RaftMessage {}
 
-  /// Replicates the entries after `previous`; without entries it only announces the commit index.
+  /// Replicates the entries after `previous`. An empty append only propagates the commit index.
   record AppendEntries(EntryId previous, List<Entry> entries, long commitIndex)
       implements FromLeader {
     public AppendEntries {
@@ -18,78 +19,76 @@ public sealed interface RaftMessage {
     }
   }
 
-  /// Shows that the leader is alive.
+  /// Signals that the leader is alive.
   ///
-  /// @param commitIndex never above the receiver's known match index (raft-E11)
-  /// @param readRound the newest read round, which a reply confirms (raft-RI2)
+  /// @param commitIndex capped at the recipient's match index (raft-E11)
+  /// @param readRound the latest read round, to be confirmed by the reply (raft-RI2)
   record Heartbeat(long commitIndex, long readRound) implements FromLeader {}
 
-  /// Confirms a read round, and reports the health of the sender's disk.
+  /// Confirms a read round and reports the sender's disk health.
   ///
-  /// @param diskLatencyTicks how long the sender waits for its disk (raft-H1)
+  /// @param diskLatencyTicks the sender's current disk latency (raft-H1)
   record HeartbeatReply(long readRound, long diskLatencyTicks) implements RaftMessage {}
 
-  /// Tells the receiver to replace its log by a snapshot. The files of the snapshot travel on a
-  /// connection of their own; they are complete and durable before the core sees this message
-  /// (raft-S3, raft-S4).
+  /// Tells the recipient to replace its log with a snapshot. The snapshot files are streamed over a
+  /// dedicated connection and are complete and durable before the core sees this message (raft-S3,
+  /// raft-S4).
   record SnapshotOffer(SnapshotMarker marker) implements FromLeader {}
 
-  /// Tells the receiver to campaign at once, because the leader transfers its leadership to it
-  /// (thesis §3.10).
+  /// Tells the target of a leadership transfer to campaign immediately (thesis §3.10).
   ///
-  /// @param leaderLast the last entry of the leader's log. If the receiver's log ends elsewhere,
-  ///   the message comes too early or too late and is ignored (raft-L5)
+  /// @param leaderLast the leader's last entry. If it differs from the recipient's, the message is
+  ///   premature or stale and is ignored (raft-L5)
   record TimeoutNow(EntryId leaderLast) implements RaftMessage {}
 
-  /// The replies to a leader's appends and snapshots.
+  /// A reply to an append or a snapshot.
   sealed interface AppendReply extends RaftMessage {
-    /// The sender's log durably equals the leader's up to `matchIndex`.
+    /// The sender's log matches the leader's and is durable up to `matchIndex`.
     record Matched(long matchIndex) implements AppendReply {}
 
-    /// The sender's log does not contain the entry `previous` of an append.
+    /// The sender's log does not contain the append's `previous` entry.
     ///
-    /// @param rejectedIndex the index of that entry; it shows whether the rejection is outdated
-    ///   (raft-R8)
-    /// @param probeAt the sender's last entry that may still match the leader's log (raft-R7)
+    /// @param rejectedIndex the index of that entry, used to detect stale rejections (raft-R8)
+    /// @param probeAt the sender's last entry that could still match the leader's log (raft-R7)
     record Conflict(long rejectedIndex, EntryId probeAt) implements AppendReply {}
 
-    /// Tells the leader of an older term that the envelope's term has begun (raft-T2).
+    /// Notifies a stale leader of the higher term in the envelope (raft-T2).
     record Outdated() implements AppendReply {}
   }
 
-  /// Asks whether the receiver would vote for the sender in the envelope's term.
+  /// Asks whether the recipient would vote for the sender in the envelope's term.
   ///
-  /// @param last the last entry of the candidate's log
-  /// @param committed the candidate's commit; a receiver without a leader may take it over
-  ///   (raft-M9)
+  /// @param last the last entry in the candidate's log
+  /// @param committed the candidate's last committed entry, which a recipient without a leader can
+  ///   adopt (raft-M9)
   record PreVoteRequest(EntryId last, EntryId committed) implements RaftMessage {}
 
-  /// A granted reply repeats the requested term; a refusal carries the voter's own term (raft-E3).
+  /// A grant carries the requested term; a rejection carries the voter's own term (raft-E3).
   record PreVoteReply(Answer answer, EntryId committed) implements RaftMessage {}
 
-  /// Asks for a vote. It is sent only after the candidate's own vote is durable (raft-D1).
+  /// Requests a vote. Sent only after the candidate's own vote is durable (raft-D1).
   record VoteRequest(EntryId last, EntryId committed, Cause cause) implements RaftMessage {
-    /// Why the candidate campaigns.
+    /// What triggered the election.
     public enum Cause {
       TIMEOUT,
-      /// The old leader asked for this campaign, so voters answer although it is alive (raft-E7).
+      /// A leadership transfer. Voters respond even though the current leader is alive (raft-E7).
       TRANSFER
     }
   }
 
   record VoteReply(Answer answer, EntryId committed) implements RaftMessage {}
 
-  /// A proposal that a follower forwards to the leader, at most once (raft-B2).
+  /// A proposal forwarded from a follower to the leader, at most once (raft-B2).
   ///
-  /// @param token the follower's token, which a refusal returns
+  /// @param token the follower's token, echoed in a rejection
   record ForwardedProposal(long token, ByteString payload) implements RaftMessage {}
 
   record ForwardedProposalRefused(long token, ProposalRefusal refusal) implements RaftMessage {}
 
-  /// Asks the leader to transfer its leadership to `target` (raft-L6).
+  /// Asks the leader to transfer leadership to `target` (raft-L6).
   record ForwardedTransfer(MemberId target) implements RaftMessage {}
 
-  /// Asks the leader which index must be applied before a linearizable read may run (raft-RI6).
+  /// Requests the read index for a linearizable read from the leader (raft-RI6).
   record ReadIndexRequest(long token) implements RaftMessage {}
 
   record ReadIndexReply(long token, long index) implements RaftMessage {}

@@ -2,7 +2,7 @@ package io.kvorum.raft;
 
 import io.kvorum.invariant.Invariant;
 
-/// The timeouts and limits of the core.
+/// Timeouts and limits for [RaftCore].
 public record RaftOptions(Election election, Replication replication, Limits limits, Tail tail) {
   public static RaftOptions defaults() {
     return new RaftOptions(
@@ -24,30 +24,30 @@ public record RaftOptions(Election election, Replication replication, Limits lim
     return new RaftOptions(election, replication, limits, newTail);
   }
 
-  /// Timeouts of elections and heartbeats, and the rules that protect a leader.
+  /// Election and heartbeat settings.
   ///
-  /// @param timeoutTicks the election timeout E; each timeout is drawn from `[E, 2E)`
-  /// @param preVote whether a member first asks if it could win a campaign (thesis §9.6)
-  /// @param checkQuorum whether a leader steps down if it hears from no quorum for E ticks, and
-  ///   members that hear from a leader ignore campaigns (thesis §6.2)
+  /// @param timeoutTicks the base election timeout E; actual timeouts are randomized in `[E, 2E)`
+  /// @param preVote whether a member checks that it could win before starting an election (thesis
+  ///   §9.6)
+  /// @param checkQuorum whether a leader steps down after E ticks without contact with a quorum,
+  ///   and members with a live leader ignore vote requests (thesis §6.2)
   public record Election(
       int timeoutTicks, int heartbeatTicks, boolean preVote, boolean checkQuorum) {
     public Election {
       Invariant.check(
           heartbeatTicks > 0 && timeoutTicks > heartbeatTicks,
-          "election timeout of %d ticks is not above the heartbeat interval of %d ticks",
+          "election timeout of %d ticks must exceed the heartbeat interval of %d ticks",
           timeoutTicks,
           heartbeatTicks);
     }
   }
 
-  /// Limits for the appends to one peer.
+  /// Per-follower flow control limits.
   ///
-  /// @param appendBytes payload of one append; a larger entry is sent alone
-  /// @param windowMessages appends that were sent and not answered
-  /// @param windowBytes payload that was sent and not answered; the last append may exceed it. It
-  ///   should fit the queue to the peer and the peer's inbox, because what does not fit is lost and
-  ///   sent again.
+  /// @param appendBytes the maximum payload per append; a larger entry is sent by itself
+  /// @param windowMessages the maximum number of in-flight appends
+  /// @param windowBytes the maximum in-flight payload, which the last append can exceed. It should
+  ///   fit in the peer's send queue and inbox, since any overflow is dropped and retransmitted.
   public record Replication(long appendBytes, int windowMessages, long windowBytes) {
     public Replication {
       Invariant.check(
@@ -59,17 +59,17 @@ public record RaftOptions(Election election, Replication replication, Limits lim
     }
   }
 
-  /// Limits for what the core holds.
+  /// Limits on the work buffered in the core.
   ///
-  /// @param uncommittedBytes payload that a leader has accepted and not yet applied; beyond it,
-  ///   proposals are refused (raft-B1)
-  /// @param applyBytes payload that is handed out and not yet applied; the rest waits. A follower
-  ///   refuses more entries once twice as much is committed and not applied
-  /// @param pendingReads reads that wait for the confirmation of a leader; beyond it, reads are
+  /// @param uncommittedBytes the maximum payload that a leader has accepted but not applied;
+  ///   further proposals are rejected (raft-B1)
+  /// @param applyBytes the maximum payload delivered to the state machine but not yet applied. A
+  ///   follower rejects further entries once its committed but unapplied backlog is twice this size
+  /// @param pendingReads the maximum number of reads awaiting leader confirmation; excess reads are
   ///   aborted
-  /// @param outstandingWrites storage commands that are not completed; later writes join the next
-  ///   one
-  /// @param writeBytes payload of one storage command; a larger entry gets a command of its own
+  /// @param outstandingWrites the maximum number of in-flight storage commands; further writes are
+  ///   batched into the next one
+  /// @param writeBytes the maximum payload per storage command; a larger entry is written by itself
   public record Limits(
       long uncommittedBytes,
       long applyBytes,
@@ -83,15 +83,15 @@ public record RaftOptions(Election election, Replication replication, Limits lim
               && pendingReads > 0
               && outstandingWrites > 0
               && writeBytes > 0,
-          "every limit must be above zero");
+          "all limits must be positive");
     }
   }
 
-  /// How many applied entries the log keeps, in memory and on disk, so that a slow follower does
-  /// not need a snapshot at once (raft-S10). Both limits hold.
+  /// How many applied entries are retained, in memory and on disk, so that a slow follower can
+  /// catch up without a snapshot (raft-S10). Both limits apply.
   public record Tail(int entries, long bytes) {
     public Tail {
-      Invariant.check(entries >= 0 && bytes >= 0, "the limits of the tail must not be negative");
+      Invariant.check(entries >= 0 && bytes >= 0, "tail limits must not be negative");
     }
   }
 }

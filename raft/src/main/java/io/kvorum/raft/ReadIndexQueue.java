@@ -7,7 +7,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.function.Consumer;
 
-/// Linearizable reads that wait for a quorum to confirm the leader (thesis §6.4; raft-RI1 to
+/// Linearizable reads waiting for a quorum to confirm leadership (thesis §6.4; raft-RI1 to
 /// raft-RI5).
 ///
 /// ```
@@ -15,10 +15,10 @@ import java.util.function.Consumer;
 ///        └──────────────── own-term commit known ───────────▲
 /// ```
 ///
-/// A read joins the next round, which starts after the read has arrived. Replies are matched by
-/// round, a counter of this leadership, and never by a token that a client chose (raft-RI4).
+/// A read always joins a round that starts after it arrived. Replies are matched by round number, a
+/// per-term counter, and never by a client-chosen token (raft-RI4).
 final class ReadIndexQueue {
-  /// A read of this member or another one; it may run once `index` is applied.
+  /// A local or forwarded read that can be served once `index` is applied.
   record Read(MemberId origin, long token, long index, long round) {}
 
   private final int limit;
@@ -34,7 +34,7 @@ final class ReadIndexQueue {
     return parked.size() + joined.size() >= limit;
   }
 
-  /// Parks a read that arrived before the first commit of this leadership (raft-RI1).
+  /// Parks a read that arrived before the leader's first commit in this term (raft-RI1).
   void park(MemberId origin, long token) {
     parked.add(new Read(origin, token, 0, 0));
   }
@@ -52,7 +52,7 @@ final class ReadIndexQueue {
     parked.clear();
   }
 
-  /// Starts a round if a read waits for one. All reads that have joined so far are part of it.
+  /// Starts a round covering all reads queued so far, if any of them needs one.
   boolean startRound() {
     if (joined.isEmpty() || joined.getLast().round() <= lastRound) {
       return false;
@@ -61,19 +61,19 @@ final class ReadIndexQueue {
     return true;
   }
 
-  /// The newest round, which heartbeats carry.
+  /// The latest round, which is sent in heartbeats.
   long lastRound() {
     return lastRound;
   }
 
-  /// Passes on every read of the rounds up to `round`, in order of arrival.
+  /// Completes the reads of all rounds up to `round`, in arrival order.
   void confirm(long round, Consumer<Read> receiver) {
     while (!joined.isEmpty() && joined.getFirst().round() <= round) {
       receiver.accept(joined.removeFirst());
     }
   }
 
-  /// Passes on all waiting reads, because this leadership ends (raft-RI5).
+  /// Aborts all pending reads when the leader steps down (raft-RI5).
   void abort(Consumer<Read> receiver) {
     parked.forEach(receiver);
     parked.clear();

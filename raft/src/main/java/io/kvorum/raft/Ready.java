@@ -5,25 +5,25 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 
-/// The work that the core asks its shell to do, in the order in which it must be done. A drain
+/// A batch of work that the caller must perform on behalf of the core, in component order. Draining
 /// without new input returns [#NOTHING].
 ///
-/// Votes and append replies promise that something is durable on this member. The core holds them
-/// back until storage has completed the command they depend on. Everything in `messages` may
-/// therefore be sent at once, in parallel with `persist` (raft-A3, raft-A4). This includes a
-/// leader's appends, which need not wait for the leader's own disk.
+/// Votes and append replies acknowledge durable state, so the core holds them until the storage
+/// command they depend on completes. Everything in `messages` can therefore be sent immediately, in
+/// parallel with `persist` (raft-A3, raft-A4). In particular, a leader's appends do not wait for
+/// its own disk.
 ///
-/// @param persist the next storage command; the shell reports its completion as an input
-/// @param install a snapshot that this member has accepted and recorded. The state machine must
-///   install it before it applies anything in `committed`, and report its index as applied
-/// @param snapshotsWanted members that need entries which the log has dropped. The shell answers
-///   with `Input.SnapshotReady` once it has a snapshot; if it does not, the core asks again later
-///   (raft-S1)
-/// @param logReads reads of durable entries, which must not run on the thread `raft`
-/// @param committed entries to apply, in index order. Each is handed out once per boot, and only
-///   after it is durable on this member (raft-R12)
-/// @param dropLogTo the log may drop its prefix up to and including this index
-/// @param roleChange the current role, term and leader, if one of them has changed
+/// @param persist the next storage command; the caller reports its completion as an input
+/// @param install a snapshot that this member has accepted and persisted. The state machine must
+///   install it before applying anything in `committed`, and report its index as applied
+/// @param snapshotsWanted followers that need entries already dropped from the log. The caller
+///   responds with `Input.SnapshotReady` once a snapshot is available; otherwise the core repeats
+///   the request later (raft-S1)
+/// @param logReads reads of durable entries, which must not run on the `raft` thread
+/// @param committed entries to apply, in index order. Each is delivered once per boot, and only
+///   after it is durable locally (raft-R12)
+/// @param dropLogTo the index, inclusive, up to which the log can drop its prefix
+/// @param roleChange the current role, term and leader, if any of them changed
 public record Ready(
     List<Envelope> messages,
     Optional<Persist> persist,
@@ -70,27 +70,27 @@ public record Ready(
         && roleChange.isEmpty();
   }
 
-  /// A request to read entries that a follower needs and that are no longer in memory. The shell
-  /// answers each one with `Input.LogReadDone`, in any order.
+  /// A request to read entries that a follower needs but that are no longer in memory. The caller
+  /// completes each request with `Input.LogReadDone`, in any order.
   ///
-  /// @param term the term of the leader that asks
-  /// @param maxBytes limit for the payload; at least one entry is read
+  /// @param term the term of the requesting leader
+  /// @param maxBytes the payload limit; at least one entry is always read
   public record LogRead(
       MemberId follower, long term, long fromIndex, long toIndex, long maxBytes) {}
 
-  /// A request for a snapshot, because `peer` needs entries that the log has dropped.
+  /// A request for a snapshot, because `peer` needs entries already dropped from the log.
   ///
-  /// @param minIndex the snapshot must be at least this new, or it would not connect to the log
+  /// @param minIndex the lowest snapshot index that leaves no gap before the retained log
   public record SnapshotWanted(MemberId peer, long term, long minIndex) {}
 
-  /// The answer to a read that asked for its read index.
+  /// The result of a read index request.
   public sealed interface ReadVerdict {
     long token();
 
-    /// The read may run once `index` is applied.
+    /// The read can be served once `index` is applied.
     record Confirmed(long token, long index) implements ReadVerdict {}
 
-    /// The leadership could not be confirmed; the read must not run.
+    /// Leadership could not be confirmed; the read must not be served.
     record Aborted(long token) implements ReadVerdict {}
   }
 

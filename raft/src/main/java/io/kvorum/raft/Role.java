@@ -6,28 +6,27 @@ import java.util.LinkedHashSet;
 import java.util.Optional;
 import java.util.Set;
 
-/// The role of this member in its current term. The state of a role exists only as long as the
-/// role.
+/// This member's role in the current term. Role-specific state is discarded on every transition.
 ///
 /// ```
 ///             timeout              pre-vote won             vote won
 ///  Follower ───────────▶ PreCandidate ──────────▶ Candidate ─────────▶ Leader
 ///     ▲                     │ lost                   │ lost               │
 ///     └─────────────────────┴────────────────────────┴────────────────────┘
-///        higher term, a leader of this term, or (Leader) no quorum heard, removed
+///        higher term, leader discovered, or (Leader) quorum lost or removed
 /// ```
 sealed interface Role permits Leader, Role.Electable {
   RoleKind kind();
 
-  /// The member known to lead the term.
+  /// The leader of the current term, if known.
   Optional<MemberId> leader();
 
-  /// A role that waits for a leader, and campaigns when its timer is due.
+  /// A non-leader role, which campaigns when its election timer expires.
   sealed interface Electable extends Role {
     ElectionTimer timer();
   }
 
-  /// Follows the leader of the term, or waits until one is known.
+  /// Follows the current leader, or waits for one to be elected.
   final class Follower implements Electable {
     private final Optional<MemberId> leader;
     private final ElectionTimer timer;
@@ -38,7 +37,7 @@ sealed interface Role permits Leader, Role.Electable {
       this.timer = timer;
     }
 
-    /// The tokens of reads that the leader was asked about and has not answered (raft-RI6).
+    /// The tokens of read index requests that are awaiting a response from the leader (raft-RI6).
     Set<Long> forwardedReads() {
       return forwardedReads;
     }
@@ -59,8 +58,7 @@ sealed interface Role permits Leader, Role.Electable {
     }
   }
 
-  /// Asks the other voters whether it could win a campaign, without changing its term or vote
-  /// (raft-E3).
+  /// Checks whether it could win an election, without changing its term or vote (raft-E3).
   record PreCandidate(VoteTally tally, ElectionTimer timer) implements Electable {
     @Override
     public RoleKind kind() {
@@ -73,7 +71,7 @@ sealed interface Role permits Leader, Role.Electable {
     }
   }
 
-  /// Asks for votes in its own term (raft-E4).
+  /// Requests votes for the current term (raft-E4).
   record Candidate(VoteTally tally, ElectionTimer timer) implements Electable {
     @Override
     public RoleKind kind() {

@@ -1,6 +1,6 @@
 package io.kvorum.raft;
 
-/// The role of a member, as the core reports it.
+/// A member's role, as reported by the core.
 public enum RoleKind {
   FOLLOWER,
   PRE_CANDIDATE,

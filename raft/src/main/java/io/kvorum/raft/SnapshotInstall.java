@@ -3,29 +3,28 @@ package io.kvorum.raft;
 import io.kvorum.raft.RaftMessage.AppendReply;
 import org.jspecify.annotations.Nullable;
 
-/// The follower's side of snapshots: replaces its log by a snapshot, in an order that survives a
-/// crash (spec/raft.md §1.8).
+/// Replaces a follower's log with a snapshot, in a crash-safe order (spec/raft.md §1.8).
 ///
 /// ```
 /// offered ──▶ log replaced, marker being written ──durable──▶ acknowledged,
-///             state machine told to install ──applied──▶ entries are handed out again
+///             state machine installing ──applied──▶ entry delivery resumes
 /// ```
 final class SnapshotInstall {
-  /// A snapshot that has replaced the log, which the storage command `sequence` records.
+  /// A snapshot that has replaced the log and is being persisted by storage command `sequence`.
   private record Recording(SnapshotMarker marker, long sequence) {}
 
   private final MemberState state;
-  // Null unless a snapshot is being recorded, which is rare.
+  // Null unless a snapshot marker is being persisted.
   private @Nullable Recording recording;
 
   SnapshotInstall(MemberState state) {
     this.state = state;
   }
 
-  /// Replaces the log by the snapshot; if the log already contains the snapshot's last entry, only
-  /// the commit index advances. Returns the reply, which may be sent once this is durable. Ignores
-  /// a snapshot whose configuration lacks this member, because it would exclude the member from its
-  /// own group (raft-S2).
+  /// Replaces the log with the snapshot, or only advances the commit index if the log already
+  /// contains the snapshot's last entry. Returns the reply to send once the change is durable. A
+  /// snapshot whose configuration does not include this member is ignored, since it would remove
+  /// the member from its own group (raft-S2).
   AppendReply accept(SnapshotMarker offered) {
     long index = offered.id().index();
     long committed = state.commits().committed();

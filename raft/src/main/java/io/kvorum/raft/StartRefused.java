@@ -1,7 +1,8 @@
 package io.kvorum.raft;
 
-/// The recovered data contradicts itself, so the member cannot know what it has promised. It must
-/// not start until an operator has repaired or replaced it (raft-RC2, raft-RC3).
+/// Thrown when the recovered state is inconsistent, so the member cannot tell which votes and
+/// entries it has acknowledged. It must not start until an operator repairs or replaces it
+/// (raft-RC2, raft-RC3).
 public final class StartRefused extends RuntimeException {
   public StartRefused(String message) {
     super(message);

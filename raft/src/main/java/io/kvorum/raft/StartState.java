@@ -3,15 +3,16 @@ package io.kvorum.raft;
 import io.kvorum.raft.membership.Configuration;
 import java.util.List;
 
-/// The state from which a member starts: the log and hard state recovered from the disk, and how
-/// far its state machine is (raft-RC1).
+/// A member's initial state: the log and hard state recovered from disk, and the state machine's
+/// applied position (raft-RC1).
 ///
-/// @param base the id right before the first entry of the log
-/// @param runStarts the first id of every further term between `base` and `applied`, ascending
-/// @param last the newest entry of the log
-/// @param applied the last entry that the state machine has applied
-/// @param unapplied every entry after `applied`
-/// @param configuration the configuration in force at `applied`
+/// @param base the id preceding the first log entry
+/// @param runStarts the first id of each term that starts after `base`, up to `applied`, in
+///   ascending order
+/// @param last the last log entry
+/// @param applied the last entry applied to the state machine
+/// @param unapplied all entries after `applied`
+/// @param configuration the configuration in effect at `applied`
 public record StartState(
     HardState hardState,
     EntryId base,
@@ -25,7 +26,7 @@ public record StartState(
     unapplied = List.copyOf(unapplied);
   }
 
-  /// Returns the log as the core sees it. Throws if the recovered parts contradict each other.
+  /// Builds the core's view of the log. Throws if the recovered state is inconsistent.
   LogView openLog() {
     if (applied.index() < base.index()) {
       throw new StartRefused(
@@ -51,14 +52,13 @@ public record StartState(
     unapplied.forEach(log::append);
     if (!log.last().equals(last)) {
       throw new StartRefused(
-          "the log ends with entry %s, but only entries to %s can be read"
+          "the log ends with entry %s, but it is only readable up to %s"
               .formatted(last, log.last()));
     }
     return log;
   }
 
-  /// The commit index to start with: the highest one that the recovered data proves (raft-RC2,
-  /// raft-RC4).
+  /// The initial commit index: the highest one implied by the recovered state (raft-RC2, raft-RC4).
   long commitIndex(LogView log) {
     long commit = Math.max(hardState.commitIndex(), applied.index());
     commit = Math.max(commit, log.commitProvenByConfigurations());

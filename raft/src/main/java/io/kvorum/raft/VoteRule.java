@@ -3,8 +3,8 @@ package io.kvorum.raft;
 import io.kvorum.raft.membership.MemberId;
 import java.util.Optional;
 
-/// Decides whether a voter, whose state this record holds, grants a vote (Raft §5.2, §5.4.1;
-/// raft-E5). `Admission` has ignored campaigns against a leader that is alive before (raft-E7).
+/// Decides whether a voter in the given state grants a vote (Raft §5.2, §5.4.1; raft-E5). Requests
+/// that would disrupt a live leader have already been filtered out by `Admission` (raft-E7).
 record VoteRule(Ballot ballot, boolean isLeaderKnown, EntryId last) {
   /// The decision and its reason.
   enum Verdict {
@@ -18,7 +18,7 @@ record VoteRule(Ballot ballot, boolean isLeaderKnown, EntryId last) {
     }
   }
 
-  /// Answers a vote request in the voter's own term.
+  /// Evaluates a vote request for the voter's current term.
   Verdict vote(MemberId candidate, EntryId candidateLast) {
     Optional<MemberId> vote = ballot.vote();
     if (vote.isPresent() && !vote.get().equals(candidate)) {
@@ -30,7 +30,7 @@ record VoteRule(Ballot ballot, boolean isLeaderKnown, EntryId last) {
     return judgeLog(candidateLast);
   }
 
-  /// Answers a pre-vote request for `term`, which is not below the voter's own term.
+  /// Evaluates a pre-vote request for `term`, which must be at least the voter's current term.
   Verdict preVote(long term, MemberId candidate, EntryId candidateLast) {
     return term > ballot.term() ? judgeLog(candidateLast) : vote(candidate, candidateLast);
   }

@@ -6,11 +6,11 @@ import java.util.Deque;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/// Knows which storage commands are outstanding, and what is durable.
+/// Tracks in-flight storage commands and the durable log position.
 ///
-/// Each outstanding command remembers up to which index its completion makes the log durable. When
-/// entries are overwritten, that index goes down, so that the completion of the old entries says
-/// nothing about their replacement, whatever the indexes and terms are (raft-A2):
+/// Each in-flight command records the index up to which the log will be durable when it completes.
+/// Overwriting entries lowers that index, so completing the old entries is never mistaken for
+/// completing their replacements, regardless of indexes and terms (raft-A2):
 ///
 /// ```
 /// command 1 carries 5..9     outstanding (1: to 9)            durable 4
@@ -19,8 +19,8 @@ import org.jspecify.annotations.Nullable;
 /// command 1 completes        outstanding (2: to 7)            durable 6
 /// ```
 final class WriteLedger {
-  /// A command that is not completed. Its completion makes the log durable up to `durableTo`, and
-  /// records on disk that everything up to `commitIndex` is committed.
+  /// An in-flight command. When it completes, the log is durable up to `durableTo` and
+  /// `commitIndex` is persisted.
   private record Outstanding(long sequence, long durableTo, long commitIndex) {}
 
   private final LogView log;
@@ -34,11 +34,10 @@ final class WriteLedger {
   private long writtenCommit;
   private long durableCommit;
   private boolean isProbeRequested;
-  // Null unless a marker waits to be written, which happens once per flush of the state store.
+  // Null unless a marker is waiting to be written, which happens once per state store flush.
   private @Nullable SnapshotMarker marker;
 
-  /// Starts with a log, ballot and commit index that recovery has found, and that are therefore
-  /// durable.
+  /// Starts from the recovered log, term, vote and commit index, all of which are already durable.
   WriteLedger(LogView log, Ballot ballot, long commitIndex, RaftOptions.Limits limits) {
     this.log = log;
     this.writtenCommit = commitIndex;
@@ -59,7 +58,7 @@ final class WriteLedger {
     return durableCommit;
   }
 
-  /// The last index of the current log that has been handed to storage.
+  /// The last index of the current log that has been submitted to storage.
   long writtenIndex() {
     return writtenIndex;
   }
@@ -72,7 +71,7 @@ final class WriteLedger {
     return completedSequence;
   }
 
-  /// Whether there is something to write that no command contains yet.
+  /// Whether any state has not yet been included in a command.
   boolean isDirty(Ballot ballot) {
     return writtenIndex < log.lastIndex() || !writtenBallot.equals(ballot) || marker != null;
   }
@@ -85,26 +84,27 @@ final class WriteLedger {
     return !outstanding.isEmpty();
   }
 
-  /// Forces a command even if there is nothing new to write, to measure the disk (raft-H2).
+  /// Forces a command even if there is nothing new to write, in order to measure disk latency
+  /// (raft-H2).
   void requestProbe() {
     isProbeRequested = true;
   }
 
-  /// Adds `newMarker` to the next command, and returns the sequence of that command.
+  /// Adds `newMarker` to the next command and returns that command's sequence.
   long mark(SnapshotMarker newMarker) {
     marker = newMarker;
     return lastSequence + 1;
   }
 
-  /// A snapshot replaces the log. Returns the sequence of the command that will record this; until
-  /// it completes, nothing of the new log is durable.
+  /// Handles the replacement of the log by a snapshot. Returns the sequence of the command that
+  /// will persist it; no part of the new log is durable until that command completes.
   long replacedBy(SnapshotMarker snapshot) {
     truncatedFrom(snapshot.id().index());
     writtenIndex = snapshot.id().index();
     return mark(snapshot);
   }
 
-  /// The suffix from `index` on has been truncated.
+  /// Handles the truncation of the suffix starting at `index`.
   void truncatedFrom(long index) {
     writtenIndex = Math.min(writtenIndex, index - 1);
     durableIndex = Math.min(durableIndex, index - 1);
@@ -116,9 +116,9 @@ final class WriteLedger {
     }
   }
 
-  /// The next command, unless there is nothing to write or too many commands are outstanding. It
-  /// contains the ballot, the commit index and the entries in one batch (raft-W4). A commit index
-  /// alone is written only if a membership change waits for it (decision 21).
+  /// Returns the next command, or empty if there is nothing to write or too many commands are in
+  /// flight. The term, vote, commit index and entries are written in one batch (raft-W4). A commit
+  /// index change alone triggers a write only if a membership change depends on it (decision 21).
   Optional<Persist> next(Ballot ballot, long commitIndex) {
     boolean isChangeWaiting = log.lastConfigurationUpTo(commitIndex) > writtenCommit;
     boolean isNeeded = isDirty(ballot) || isChangeWaiting || isProbeRequested;
@@ -138,7 +138,7 @@ final class WriteLedger {
     return Optional.of(new Persist(lastSequence, Optional.of(hardState), entries, carried));
   }
 
-  /// All commands up to `sequence` are durable.
+  /// Marks all commands up to `sequence` as durable.
   void completed(long sequence) {
     Invariant.check(
         sequence > completedSequence && sequence <= lastSequence,

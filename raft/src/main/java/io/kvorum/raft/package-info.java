@@ -1,13 +1,11 @@
 /// The Raft protocol as a pure state machine.
 ///
-/// This package has no thread, clock, file, socket, logger or source of randomness of its own.
-/// `RaftCore` takes inputs, among them the ticks of a clock, and returns one `Ready` value that
-/// lists the work to do. The shell, `io.kvorum.raft.node`, does that work in the order that `Ready`
-/// states. The same inputs and the same seed give the same effects in any JVM. Only the thread
-/// `raft` calls this package.
+/// This package has no threads, clocks, I/O, logging or randomness of its own. `RaftCore` consumes
+/// inputs, including clock ticks, and returns a `Ready` that describes the work to do. The driver,
+/// `io.kvorum.raft.node`, performs that work in the order `Ready` specifies. The same inputs and
+/// seed produce the same effects on any JVM. Only the `raft` thread calls into this package.
 ///
-/// It depends on `membership` and `quorum`; `log` and `node` depend on it. Start reading at
-/// `RaftCore`.
+/// It depends on `membership` and `quorum`; `log` and `node` depend on it. Start with `RaftCore`.
 @NullMarked
 package io.kvorum.raft;
 

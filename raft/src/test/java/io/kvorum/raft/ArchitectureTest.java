@@ -10,7 +10,7 @@ import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import org.junit.jupiter.api.Test;
 
-/// The rules of spec/code.md §1, §2 and §4, as far as class files show them.
+/// Enforces spec/code.md §1, §2 and §4, where they can be checked from bytecode.
 class ArchitectureTest {
   private static final String[] PURE = {
     "io.kvorum.raft", "io.kvorum.raft.quorum", "io.kvorum.raft.membership"

@@ -6,11 +6,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.random.RandomGenerator;
 
-/// Lets tests in other packages look into a core.
+/// Exposes core internals to tests in other packages.
 public final class CoreProbe {
   private CoreProbe() {}
 
-  /// A core with the given parts, without the checks that a start from a disk makes.
+  /// Creates a core without the usual recovery checks.
   public static RaftCore unchecked(
       MemberId self, RaftOptions options, StartState start, RandomGenerator random) {
     LogView log = new LogView(start.base(), start.runStarts(), start.applied().index() + 1);
@@ -18,14 +18,14 @@ public final class CoreProbe {
     return new RaftCore(new MemberState(self, options, start, log), random);
   }
 
-  /// Draws a new election timeout.
+  /// Picks a new random election timeout.
   public static void redrawTimeout(RaftCore core) {
     if (core.role() instanceof Role.Electable waiting) {
       waiting.timer().redraw();
     }
   }
 
-  /// The messages that wait for storage command `sequence`.
+  /// Returns the messages held until storage command `sequence` completes.
   public static List<Envelope> restingOn(RaftCore core, long sequence) {
     return core.state().held().restingOn(sequence);
   }
@@ -52,7 +52,8 @@ public final class CoreProbe {
     return core.state().commits().isInstalling();
   }
 
-  /// Whether the core ignores campaigns because it leads or hears from its leader (raft-E7).
+  /// Whether the core ignores vote requests because it is the leader or recently heard from one
+  /// (raft-E7).
   public static boolean shieldsLeader(RaftCore core) {
     return core.state().options().election().checkQuorum()
         && switch (core.role()) {
@@ -66,13 +67,13 @@ public final class CoreProbe {
     return core.state().log().last();
   }
 
-  /// Whether the log contains this entry, or has dropped it already.
+  /// Whether the log contains this entry or has already compacted it.
   public static boolean holds(RaftCore core, EntryId id) {
     LogView log = core.state().log();
     return id.index() < log.base().index() || log.holds(id);
   }
 
-  /// The id after which the log begins.
+  /// The ID that precedes the first log entry.
   public static EntryId base(RaftCore core) {
     return core.state().log().base();
   }

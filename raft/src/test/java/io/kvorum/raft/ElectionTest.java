@@ -24,8 +24,8 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/// One voter of three against scripted peers: campaigns, votes, stepping down, and what a leader
-/// may do with and without its quorum.
+/// Tests one of three voters against scripted peers: campaigning, voting, stepping down, and
+/// leading with and without a quorum.
 class ElectionTest {
   private static final MemberId SELF = new MemberId(1);
   private static final MemberId SECOND = new MemberId(2);
@@ -66,7 +66,7 @@ class ElectionTest {
     assertThat(member.role().role()).isEqualTo(RoleKind.CANDIDATE);
   }
 
-  /// raft-E3, raft-E6: a member that a majority refuses stays in its term.
+  /// raft-E3, raft-E6: a member rejected by a majority stays in its term.
   @Test
   void preVoteRefusedByMost_member_staysFollowerOfItsTerm() {
     tick(2 * ELECTION_TICKS);
@@ -78,7 +78,7 @@ class ElectionTest {
     assertThat(member.role().term()).isEqualTo(1);
   }
 
-  /// raft-E10, raft-E4: the majority includes the own vote, and the empty entry is sent at once.
+  /// raft-E10, raft-E4: the candidate's own vote counts, and the empty entry is sent immediately.
   @Test
   void voteGranted_winner_replicatesAnEmptyEntry() {
     lead();
@@ -161,7 +161,7 @@ class ElectionTest {
     assertThat(member.role().term()).isEqualTo(2);
   }
 
-  /// raft-E7: the protection ends when the leader is silent.
+  /// raft-E7: the leader lease expires when the leader is silent.
   @Test
   void leaderSilentForAnElectionTimeout_preVoteAsked_isGranted() {
     receive(SECOND, 2, new Heartbeat(1, 0));
@@ -226,7 +226,7 @@ class ElectionTest {
     assertThat(member.role().leader()).contains(THIRD);
   }
 
-  /// raft-RI6: only the first answer counts, and the token is forgotten when the leader changes.
+  /// raft-RI6: only the first response counts, and the token is dropped when the leader changes.
   @Test
   void follower_readAsked_isForwardedAndAnsweredOnce() {
     receive(SECOND, 2, new Heartbeat(1, 0));
@@ -262,7 +262,7 @@ class ElectionTest {
         .containsExactly(new Ready.RefusedProposal(17, ProposalRefusal.UNCOMMITTED_LIMIT));
   }
 
-  /// raft-M9: a member without a leader learns from election messages what is committed.
+  /// raft-M9: a leaderless member learns the commit index from election messages.
   @Test
   void followerWithoutLeader_voteAskedWithACommitItHolds_commits() {
     SimulatedMember behind =
@@ -284,8 +284,8 @@ class ElectionTest {
     assertThat(behind.core().commitIndex()).isEqualTo(2);
   }
 
-  /// raft-M9: a removed member stays in its term and refuses the pre-votes of the others. If it
-  /// alone knows that its removal is committed, its refusals tell them.
+  /// raft-M9: a removed member stays in its term and rejects pre-votes. If only it knows that its
+  /// removal is committed, its rejections carry that information.
   @Test
   void preVoteRefusedByAnEarlierTerm_withACommitItHolds_commits() {
     SimulatedMember unaware =

@@ -17,8 +17,8 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/// What a follower of three does with a leader's messages (raft-R6, raft-R7, raft-T2, raft-A2,
-/// raft-S2).
+/// Tests how a follower in a group of three handles leader messages (raft-R6, raft-R7, raft-T2,
+/// raft-A2, raft-S2).
 class FollowerLogTest {
   private static final MemberId SELF = new MemberId(1);
   private static final MemberId LEADER = new MemberId(2);
@@ -60,7 +60,7 @@ class FollowerLogTest {
     assertThat(replies()).hasSize(HeldMessages.MAX_MESSAGES).endsWith(new Matched(7));
   }
 
-  /// raft-R6: if a prefix matches, this says nothing about the entries after it.
+  /// raft-R6: a matching prefix implies nothing about later entries.
   @Test
   void divergentTail_emptyAppendBeforeIt_commitsOnlyWhatMatched() {
     append(7, new AppendEntries(new EntryId(3, 3), List.of(), 17));
@@ -122,7 +122,7 @@ class FollowerLogTest {
     assertThat(replies()).containsExactly(new Matched(2));
   }
 
-  /// raft-R7: the hint skips all entries of later terms than that of the leader's entry.
+  /// raft-R7: the hint skips all entries with a higher term than the leader's entry.
   @Test
   void previousOfAnEarlierTerm_appended_isRejectedWithTheLastEntryThatMayMatch() {
     append(7, new AppendEntries(new EntryId(4, 5), List.of(entry(7, 6)), 2));
@@ -155,7 +155,7 @@ class FollowerLogTest {
     assertThat(follower.committed).extracting(Entry::index).endsWith(6L, 7L);
   }
 
-  /// raft-T2: the leader of an older term is told the current term.
+  /// raft-T2: a stale leader is sent the current term.
   @Test
   void outdatedLeader_heartbeat_isToldTheTerm() {
     append(7, new AppendEntries(new EntryId(5, 5), List.of(), 2));
@@ -190,8 +190,8 @@ class FollowerLogTest {
         .toList();
   }
 
-  /// raft-S5, raft-M2: entries that were handed out before a snapshot came may be applied after it
-  /// came.
+  /// raft-S5, raft-M2: entries passed to the applier before a snapshot arrives can be applied after
+  /// it.
   @Test
   void snapshotAccepted_olderConfigurationAppliedAfterwards_isIgnored() {
     append(5, new AppendEntries(new EntryId(5, 5), List.of(entry(5, 6)), 6));

@@ -12,8 +12,8 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/// Proposals that were forwarded, and refusals, that arrive in a later term (raft-B2, raft-B4). The
-/// proposer must learn that its proposal is in no log.
+/// Tests forwarded proposals and rejections that arrive in a later term (raft-B2, raft-B4). The
+/// proposer must learn that its proposal was never appended.
 class LateProposalTest {
   private static final MemberId SELF = new MemberId(1);
   private static final MemberId PEER = new MemberId(2);

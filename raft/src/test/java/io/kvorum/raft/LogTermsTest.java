@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
-/// The runs against a list of ids.
+/// Compares the term runs with a plain list of entry IDs.
 class LogTermsTest {
   private final SplittableRandom random = new SplittableRandom(20_253);
 

@@ -14,8 +14,8 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
-/// Random inputs, disk delays and crashes that lose everything unsynced. Once an entry was handed
-/// out, a client may have been told of it, and it must stay at its index for ever.
+/// Runs a single voter with random inputs, disk delays and crashes that lose unsynced data. An
+/// entry passed to the applier may have been acknowledged to a client, so it must never change.
 class LoneVoterPropertyTest {
   private static final MemberId SELF = new MemberId(7);
   private static final int SEEDS = 400;
@@ -98,7 +98,7 @@ class LoneVoterPropertyTest {
       check();
     }
 
-    /// Runs without crashes and with a working disk until everything is done.
+    /// Runs to quiescence without crashes or disk delays.
     void settle() {
       for (int i = 0; i < 100; i++) {
         member.syncAll();

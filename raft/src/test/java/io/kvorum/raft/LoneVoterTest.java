@@ -18,7 +18,7 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/// A group with a single voter. It shows every rule that protects its only disk.
+/// Tests a single-voter group, where safety depends entirely on the durability rules.
 class LoneVoterTest {
   private static final MemberId SELF = new MemberId(7);
   private static final Configuration ALONE = Configuration.ofVoters(List.of(SELF));
@@ -26,8 +26,8 @@ class LoneVoterTest {
 
   private final SimulatedMember member = new SimulatedMember(SELF, OPTIONS, ALONE);
 
-  /// raft-D1, raft-E4: the only voter campaigns at once, but counts its own vote only when that is
-  /// durable.
+  /// raft-D1, raft-E4: the only voter campaigns immediately, but counts its own vote only once it
+  /// is durable.
   @Test
   void fresh_starts_isCandidateUntilItsOwnVoteIsDurable() {
     assertThat(member.role().role()).isEqualTo(RoleKind.CANDIDATE);
@@ -40,8 +40,8 @@ class LoneVoterTest {
     assertThat(member.isLeader()).isTrue();
   }
 
-  /// raft-E10, raft-R9, raft-R12: the empty entry, like any other, is committed and handed out only
-  /// when durable.
+  /// raft-E10, raft-R9, raft-R12: like any entry, the empty entry is committed and applied only
+  /// once durable.
   @Test
   void newLeader_emptyEntrySynced_commitsAndHandsItOut() {
     member.sync(1);
@@ -68,7 +68,7 @@ class LoneVoterTest {
         .containsExactly("a", "b", "c");
   }
 
-  /// raft-A1, raft-R9: of several outstanding commands, each completion commits exactly its own
+  /// raft-A1, raft-R9: with several commands outstanding, each completion commits only its own
   /// entries.
   @Test
   void outstandingCommands_completeOneByOne_commitOneByOne() {
@@ -102,7 +102,7 @@ class LoneVoterTest {
     assertThat(member.unsynced().getLast().entries()).hasSize(5);
   }
 
-  /// A command ends at its byte limit, and the next one contains the rest.
+  /// A command is split at its byte limit.
   @Test
   void batchBeyondTheWriteLimit_drained_isCutIntoCommands() {
     SimulatedMember narrow = new SimulatedMember(SELF, withWriteBytes(10), ALONE);
@@ -129,7 +129,7 @@ class LoneVoterTest {
     assertThat(member.reads).containsExactly(new Confirmed(41, 2));
   }
 
-  /// raft-RI2: a lone voter confirms a round as soon as it starts.
+  /// raft-RI2: a single voter confirms a round immediately.
   @Test
   void leader_readAsked_confirmsAtTheCommitIndex() {
     lead();
@@ -140,7 +140,7 @@ class LoneVoterTest {
     assertThat(member.reads).containsExactly(new Confirmed(41, 2));
   }
 
-  /// raft-RI6: there is no leader to ask.
+  /// raft-RI6: there is no leader to forward to.
   @Test
   void candidate_readAsked_abortsAtOnce() {
     member.step(new Input.ReadIndex(41));
@@ -161,7 +161,7 @@ class LoneVoterTest {
     assertThat(tight.reads).containsExactly(new Aborted(3));
   }
 
-  /// raft-RI5: a member that stops leaves no read without a verdict.
+  /// raft-RI5: stopping completes all pending reads.
   @Test
   void parkedRead_memberStops_isAborted() {
     member.sync(1);
@@ -173,8 +173,8 @@ class LoneVoterTest {
     assertThat(member.role().leader()).isEmpty();
   }
 
-  /// raft-B1: accepted payload counts until it is applied. If there is none, any proposal is
-  /// accepted.
+  /// raft-B1: accepted payload counts toward the limit until applied. If none is outstanding, any
+  /// proposal is accepted.
   @Test
   void uncommittedLimitReached_proposalIsRefusedUntilApplied() {
     SimulatedMember tight = new SimulatedMember(SELF, withUncommittedBytes(10), ALONE);
@@ -195,7 +195,7 @@ class LoneVoterTest {
             new RefusedProposal(4, ProposalRefusal.UNCOMMITTED_LIMIT));
   }
 
-  /// raft-R12: the payload that is being applied is limited, but at least one entry is handed out.
+  /// raft-R12: the bytes being applied are limited, but at least one entry is always delivered.
   @Test
   void applyLimitReached_restIsHandedOutAsItIsApplied() {
     SimulatedMember tight = new SimulatedMember(SELF, withApplyBytes(8), ALONE);
@@ -219,7 +219,8 @@ class LoneVoterTest {
     assertThat(member.refusals).containsExactly(new RefusedProposal(17, ProposalRefusal.NO_LEADER));
   }
 
-  /// raft-RC5: applied entries are not handed out again, and recovered committed ones are, at once.
+  /// raft-RC5: applied entries are not redelivered; recovered committed entries are delivered
+  /// immediately.
   @Test
   void restart_committedAndUnapplied_areHandedOutAfterTheAppliedIndex() {
     lead();
@@ -264,8 +265,7 @@ class LoneVoterTest {
     assertThat(member.role().term()).isEqualTo(3);
   }
 
-  /// raft-E2: whatever the trigger is, a member applies a committed configuration before it
-  /// campaigns.
+  /// raft-E2: a member always applies a committed configuration before it campaigns.
   @Test
   void restartWithACommittedConfigurationChange_campaignsOnlyWhenItIsApplied() {
     List<Entry> entries =
@@ -302,8 +302,8 @@ class LoneVoterTest {
     assertThat(restarted.core().commitIndex()).isEqualTo(2);
   }
 
-  /// raft-M3: there is only one change at a time, until it is applied. Only a joint configuration
-  /// is left.
+  /// raft-M3: only one change can be pending until it is applied. Leaving is valid only in a joint
+  /// configuration.
   @Test
   void changePending_anotherChange_isRefusedUntilApplied() {
     lead();
@@ -345,7 +345,7 @@ class LoneVoterTest {
   }
 
   /// raft-S10, spec/raft.md §3.2: the marker is durable before the prefix is dropped, and the tail
-  /// stays.
+  /// is retained.
   @Test
   void stateDurable_markerSynced_dropsThePrefixBeforeTheTail() {
     SimulatedMember small =
@@ -443,7 +443,7 @@ class LoneVoterTest {
     assertStartRefused(forgotten, "the recorded term is only 2");
   }
 
-  /// raft-I6: an applier that reports more than it was given is a bug.
+  /// raft-I6: reporting an applied index beyond the delivered entries is a bug.
   @Test
   void appliedBeyondWhatWasHandedOut_reported_isFatal() {
     lead();

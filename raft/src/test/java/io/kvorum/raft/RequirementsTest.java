@@ -50,7 +50,7 @@ class RequirementsTest {
     assertThat(rows).isGreaterThan(90);
   }
 
-  /// Collects files by the name of their class, or by the number of their scenario.
+  /// Indexes files by class name or scenario number.
   private void collect(Path folder) throws IOException {
     try (Stream<Path> files = Files.walk(folder)) {
       for (Path file : files.filter(Files::isRegularFile).toList()) {

@@ -12,8 +12,8 @@ import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 
-/// A core with a disk and a state machine that do something only when the test says so. A crash
-/// loses what the disk has not synced and what the state machine has not flushed.
+/// A core with a manually driven disk and state machine. A crash loses unsynced log writes and
+/// unflushed state.
 final class SimulatedMember {
   final MemberId id;
   private final RaftOptions options;
@@ -27,7 +27,7 @@ final class SimulatedMember {
   private int boot;
   private RaftCore core;
 
-  /// The effects since the test last took them.
+  /// Effects not yet consumed by the test.
   final List<Envelope> sent = new ArrayList<>();
 
   final List<Entry> committed = new ArrayList<>();
@@ -35,12 +35,12 @@ final class SimulatedMember {
   final List<Ready.ReadVerdict> reads = new ArrayList<>();
   final List<Ready.RefusedProposal> refusals = new ArrayList<>();
 
-  /// Entries handed out and not yet reported as applied.
+  /// Entries delivered but not yet reported as applied.
   final Deque<Entry> unapplied = new ArrayDeque<>();
 
   private EntryId applied;
 
-  /// A founding member: its log begins after the synthetic entry 1 of term 1 (raft-M14).
+  /// Creates an initial member, whose log starts after the synthetic entry 1 of term 1 (raft-M14).
   SimulatedMember(MemberId id, RaftOptions options, Configuration configuration) {
     this(id, options, configuration, List.of(), new HardState(new Ballot(1, Optional.empty()), 1));
   }
@@ -147,7 +147,7 @@ final class SimulatedMember {
     }
   }
 
-  /// Answers the oldest log read, if there is one.
+  /// Completes the oldest pending log read, if any.
   void readLog() {
     if (!logReads.isEmpty()) {
       Ready.LogRead read = logReads.removeFirst();
@@ -164,7 +164,7 @@ final class SimulatedMember {
     }
   }
 
-  /// Applies the oldest `count` entries handed out, and reports the last.
+  /// Applies the oldest `count` delivered entries and reports the last.
   void apply(int count) {
     for (int i = 0; i < count && !unapplied.isEmpty(); i++) {
       applied = unapplied.removeFirst().id();
@@ -187,7 +187,7 @@ final class SimulatedMember {
     step(new Input.StateDurable(flushed.index()));
   }
 
-  /// Loses everything that was not synced or flushed, and starts again.
+  /// Discards unsynced and unflushed data and restarts.
   void crash() {
     start();
   }

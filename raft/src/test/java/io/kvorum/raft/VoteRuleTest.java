@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/// Compares every combination of vote, leader, last id and term with the rule (raft-E5).
+/// Checks every combination of vote, leader, last entry ID and term against raft-E5.
 class VoteRuleTest {
   private static final long TERM = 4;
   private static final MemberId CANDIDATE = new MemberId(2);
@@ -34,7 +34,7 @@ class VoteRuleTest {
     }
   }
 
-  /// For a later term only the log counts, because a pre-vote promises nothing (raft-E3).
+  /// For a later term only the log matters, because a pre-vote is not binding (raft-E3).
   @Test
   void everyCombination_preVote_followsTheRule() {
     for (Optional<MemberId> vote : VOTES) {

@@ -13,19 +13,19 @@ import java.util.concurrent.Executor;
 import java.util.function.Function;
 import java.util.function.LongFunction;
 
-/// Answers questions from other members. Requests about leases and membership changes need this
-/// member to be the leader.
+/// Handles requests from other members. Lease requests and membership changes require this member
+/// to be the leader.
 public final class CallAnswers implements PeerHandler {
   private final Lessor leases;
   private final LeaderChanges changes;
   private final LongFunction<CompletableFuture<PeerAnswer.Hash>> hashes;
   private final PeerAnswer.Version version;
 
-  /// @param leases answers lease requests from the state of this member
-  /// @param hashes computes the hash of this member's keys at a revision, or at the newest one for
-  ///   0. Any thread may complete the future; it fails if too many hashes are wanted at the moment
-  ///   or the member stops
-  /// @param version the API version and feature level that this member's program supports
+  /// @param leases serves lease requests from this member's local state
+  /// @param hashes computes this member's KV hash at a revision, where 0 means the current one. The
+  ///   future can complete on any thread, and fails if too many hashes are pending or the member is
+  ///   shutting down
+  /// @param version the API version and feature level supported by this build
   public CallAnswers(
       Lessor leases,
       LeaderChanges changes,

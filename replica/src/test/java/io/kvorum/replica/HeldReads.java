@@ -7,7 +7,7 @@ import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.concurrent.Executor;
 
-/// Linearizable reads that are confirmed when the test says so.
+/// A linearizable read gate controlled by the test.
 public final class HeldReads implements LinearizableReads.Gate {
   private final Queue<Asked> asked = new ArrayDeque<>();
 
@@ -18,23 +18,23 @@ public final class HeldReads implements LinearizableReads.Gate {
     asked.add(new Asked(loop, need, callback));
   }
 
-  /// How many reads wait.
+  /// Returns the number of pending reads.
   public int waiting() {
     return asked.size();
   }
 
-  /// What the read that has waited for longest needs.
+  /// Returns the requirement of the oldest pending read.
   public Need need() {
     return asked.element().need();
   }
 
-  /// Lets the read run that has waited for longest.
+  /// Confirms the oldest pending read.
   public void confirm() {
     Asked next = asked.remove();
     next.loop().execute(next.callback()::ready);
   }
 
-  /// Fails the read that has waited for longest.
+  /// Fails the oldest pending read.
   public void fail(ReadFailure failure) {
     Asked next = asked.remove();
     next.loop().execute(() -> next.callback().failed(failure));

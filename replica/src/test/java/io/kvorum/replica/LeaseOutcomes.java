@@ -5,9 +5,9 @@ import io.kvorum.replica.lease.Lessor;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Remembers how lease requests end.
+/// Records the outcomes of lease requests.
 public final class LeaseOutcomes<T> implements Lessor.Callback<T> {
-  /// Answers and failures, in order.
+  /// Responses and failures, in order.
   public final List<Object> all = new ArrayList<>();
 
   @Override

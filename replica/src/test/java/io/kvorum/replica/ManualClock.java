@@ -3,7 +3,7 @@ package io.kvorum.replica;
 import java.time.Duration;
 import java.util.function.LongSupplier;
 
-/// A clock that moves only when a test advances it. Any thread may read it.
+/// A clock that only moves when the test advances it. Safe to read from any thread.
 public final class ManualClock implements LongSupplier {
   private volatile long nanos = 1_000;
 
@@ -12,7 +12,7 @@ public final class ManualClock implements LongSupplier {
     return nanos;
   }
 
-  /// Advances the clock, and returns the new time.
+  /// Advances the clock and returns the new time.
   public long advance(Duration by) {
     long now = nanos + by.toNanos();
     nanos = now;

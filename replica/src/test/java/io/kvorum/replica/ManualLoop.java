@@ -4,7 +4,7 @@ import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.concurrent.Executor;
 
-/// An event loop that runs its tasks when the test says so.
+/// An event loop whose tasks are run explicitly by the test.
 public final class ManualLoop implements Executor {
   private final Queue<Runnable> tasks = new ArrayDeque<>();
 
@@ -13,19 +13,19 @@ public final class ManualLoop implements Executor {
     tasks.add(task);
   }
 
-  /// The number of waiting tasks.
+  /// Returns the number of pending tasks.
   public int waitingTasks() {
     return tasks.size();
   }
 
-  /// Runs all waiting tasks, and those that they add.
+  /// Runs all pending tasks, including any they add.
   public void runAll() {
     while (!tasks.isEmpty()) {
       runNext();
     }
   }
 
-  /// Runs the task that has waited for longest.
+  /// Runs the oldest pending task.
   public void runNext() {
     tasks.remove().run();
   }

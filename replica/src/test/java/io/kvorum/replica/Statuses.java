@@ -6,35 +6,35 @@ import io.kvorum.raft.node.RaftStatus;
 import java.util.Optional;
 import java.util.function.Supplier;
 
-/// What a member believes about its role, as the test sets it. At first it knows no leader.
+/// A Raft status controlled by the test. Initially there is no known leader.
 public final class Statuses implements Supplier<RaftStatus> {
   private final MemberId self;
   private RaftStatus now;
 
-  /// The status of the member `self`.
+  /// Creates the status of member `self`.
   public Statuses(MemberId self) {
     this.self = self;
     this.now = status(RoleKind.FOLLOWER, 0, Optional.empty());
   }
 
-  /// The member leads.
+  /// Makes this member the leader.
   public void lead(long term) {
     now = status(RoleKind.LEADER, term, Optional.of(self));
   }
 
-  /// The member leads, and has applied its log up to `lastIndex`.
+  /// Makes this member the leader, with its log applied up to `lastIndex`.
   public void leadWithLog(long term, long lastIndex) {
     now =
         new RaftStatus(
             self, RoleKind.LEADER, term, Optional.of(self), lastIndex, lastIndex, lastIndex);
   }
 
-  /// Another member leads.
+  /// Makes another member the leader.
   public void follow(MemberId leader, long term) {
     now = status(RoleKind.FOLLOWER, term, Optional.of(leader));
   }
 
-  /// Nobody is known to lead.
+  /// Clears the known leader.
   public void loseLeader(long term) {
     now = status(RoleKind.FOLLOWER, term, Optional.empty());
   }

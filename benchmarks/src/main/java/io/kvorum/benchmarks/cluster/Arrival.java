@@ -6,11 +6,11 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.Locale;
 
-/// What it cost to bring one member up to date.
+/// The cost of bringing one member up to date.
 ///
 /// @param time the time from its start until it serves reads at the leader's revision
-/// @param leader the CPU time of the leader during this time, and its memory
-/// @param joiner the same for the member that was started
+/// @param leader the leader's CPU time and memory during that period
+/// @param joiner the same for the member that caught up
 record Arrival(Duration time, ProcessCost leader, ProcessCost joiner) {
   private static final Duration PATIENCE = Duration.ofMinutes(3);
   private static final Duration SETTLING = Duration.ofSeconds(2);
@@ -39,7 +39,7 @@ record Arrival(Duration time, ProcessCost leader, ProcessCost joiner) {
         ProcessCost.of(joiner.pid()).since(joinerBefore));
   }
 
-  /// Formats this as a row of the table in [ArrivalReport], without its first columns.
+  /// Formats this result as a row of the [ArrivalReport] table, without the leading columns.
   String row() {
     return String.format(
         Locale.ROOT, "%.2f | %s | %s", time.toMillis() / 1e3, row(joiner), row(leader));

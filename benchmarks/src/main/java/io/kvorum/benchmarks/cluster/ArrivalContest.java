@@ -10,25 +10,25 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Compares groups of three members. Each group is filled once. Then, round after round and by
-/// turns, one member of each group has to get up to date. Prints every result at once, and appends
-/// all of them to the results file.
+/// Compares catch-up times across three-member clusters. Each cluster is populated once. In every
+/// round, one member of each cluster in turn has to catch up. Results are printed as they arrive
+/// and appended to the results file.
 final class ArrivalContest {
   private final String command;
   private final String[] arguments;
   private final Path directory;
   private final List<Contestant> contestants = new ArrayList<>();
 
-  /// One of the groups that are compared.
+  /// A cluster under test.
   record Contestant(String name, Cluster cluster) {}
 
-  /// Fills a group, and stops it.
+  /// Populates a cluster and stops it.
   @FunctionalInterface
   interface Filling {
     void of(Contestant contestant) throws IOException, InterruptedException;
   }
 
-  /// Measures how a member of a stopped group gets up to date, and stops the group again.
+  /// Measures a member of a stopped cluster catching up, then stops the cluster again.
   @FunctionalInterface
   interface Round {
     Arrival of(Contestant contestant) throws IOException, InterruptedException;
@@ -42,7 +42,7 @@ final class ArrivalContest {
     this.command = command;
     this.arguments = arguments.clone();
     directory = Files.createTempDirectory(command);
-    System.out.println("members live in " + directory);
+    System.out.println("data directory: " + directory);
   }
 
   /// The number of revisions or keys.
@@ -54,17 +54,17 @@ final class ArrivalContest {
     return arguments.length > 1 ? Integer.parseInt(arguments[1]) : 3;
   }
 
-  /// Adds a group.
+  /// Adds a cluster.
   ///
-  /// @param flags further flags for all members
+  /// @param flags additional flags for all members
   void add(String name, ServerKind kind, List<String> flags) throws IOException {
     Path place = directory.resolve(name.replaceAll("\\W+", "-"));
     contestants.add(new Contestant(name, Cluster.builder(place).server(kind).flags(flags).build()));
   }
 
-  /// Runs all rounds, and compares each group with the one that was added last.
+  /// Runs all rounds and compares each cluster with the last one added.
   ///
-  /// @param what a sentence that says what is measured
+  /// @param what a one-sentence description of the measurement
   void run(String what, Filling filling, Round arrival) throws IOException, InterruptedException {
     try {
       for (Contestant contestant : contestants) {
@@ -82,6 +82,6 @@ final class ArrivalContest {
     } finally {
       contestants.forEach(contestant -> contestant.cluster().close());
     }
-    Directories.delete(directory); // after a failure it is kept for analysis
+    Directories.delete(directory); // retained for debugging after a failure
   }
 }

@@ -14,16 +14,16 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 
-/// The table with the results of an [ArrivalContest]. Each row is printed at once, and the whole
+/// The results table of an [ArrivalContest]. Rows are printed as they are added, and the whole
 /// table is appended to the results file at the end.
 final class ArrivalReport {
   private final PrintStream out;
   private final List<String> lines = new ArrayList<>();
-  private final Map<String, List<Double>> seconds = new LinkedHashMap<>(); // in order of appearance
+  private final Map<String, List<Double>> seconds = new LinkedHashMap<>(); // in insertion order
 
-  /// Begins a report.
+  /// Starts a report.
   ///
-  /// @param command the command line that creates such a report
+  /// @param command the command line that reproduces the report
   ArrivalReport(PrintStream out, String command, String what) throws IOException {
     this.out = out;
     lines.add("");
@@ -51,7 +51,7 @@ final class ArrivalReport {
     lines.add(line);
   }
 
-  /// Prints how the medians of all other groups compare with the median of `peer`.
+  /// Prints the median of every other cluster relative to that of `peer`.
   void compareWith(String peer) {
     say("");
     seconds.forEach(

@@ -28,9 +28,8 @@ import java.util.Locale;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/// Measures what a backup of a single member costs it, and how long it takes to restore one.
-/// Compares Kvorum and etcd by turns. Both are saved with `etcdctl`, and each restores its own
-/// file.
+/// Measures the cost of backing up a single member and the time to restore it, alternating between
+/// Kvorum and etcd. Both are backed up with `etcdctl`, and each restores its own file.
 public final class Backups {
   private static final int PUTS_PER_TXN = 100;
   private static final int PUTS_PER_SECOND = 2_000;
@@ -39,31 +38,31 @@ public final class Backups {
   private static final List<String> FLAGS = List.of("--quota-backend-bytes=8589934592");
 
   private static final List<String> FIGURES =
-      List.of("save, s", "MiB more meanwhile", "restore, s", "then until the first read, s");
+      List.of("save, s", "extra memory, MiB", "restore, s", "time to first read, s");
 
   private final Keys keys;
   private final History history;
   private final List<Side> sides = new ArrayList<>();
   private final List<String> lines = new ArrayList<>();
 
-  /// What the stores have of their history.
+  /// The state of the stores' revision history.
   private enum History {
     KEPT,
     /// Compacted before each round. Kvorum then has to sort its keys by revision.
     COMPACTED
   }
 
-  /// One of the two systems.
+  /// A system under test.
   ///
-  /// @param restore the command that restores a backup, without its arguments
-  /// @param measured the figures of each round, in the order of [#FIGURES]
+  /// @param restore the restore command, without arguments
+  /// @param measured the results of each round, in the order of [#FIGURES]
   private record Side(
       ServerKind kind,
       List<String> restore,
       Path directory,
       Cluster cluster,
       List<List<Double>> measured) {
-    /// Where the client saves the backup: in memory, as if it had a disk of its own.
+    /// The backup file. It is on tmpfs, to simulate a client with a separate disk.
     Path backup() {
       return Path.of("/dev/shm", "kvorum-backup-" + ProcessHandle.current().pid() + kind);
     }
@@ -88,9 +87,9 @@ public final class Backups {
             ? History.valueOf(arguments[2].toUpperCase(Locale.ROOT))
             : History.KEPT;
     Path directory = Files.createTempDirectory("backups");
-    System.out.println("members live in " + directory);
+    System.out.println("data directory: " + directory);
     new Backups(1000 * thousands, history, directory).run(rounds);
-    Directories.delete(directory); // after a failure it is kept for analysis
+    Directories.delete(directory); // retained for debugging after a failure
     System.exit(0);
   }
 
@@ -112,7 +111,7 @@ public final class Backups {
         "## `benchmarks/run backups %d %d %s`"
             .formatted(keys.count() / 1000, rounds, history.name().toLowerCase(Locale.ROOT)));
     say("");
-    say(Provenance.line() + ". Keys of 40 B with values of 256 B, written in scattered order.");
+    say(Provenance.line() + ". Keys of 40 B with values of 256 B, written out of key order.");
     say("");
     say("| round | server | " + String.join(" | ", FIGURES) + " |");
     say("|---|---|" + "---|".repeat(FIGURES.size()));
@@ -122,7 +121,7 @@ public final class Backups {
         new BulkWriter(side.kind().name(), endpoint(side), VALUES)
             .scattering()
             .write(keys, keys.count(), PUTS_PER_TXN);
-        settle(side); // a new process is slow at first
+        settle(side); // warm up the new process
       }
       for (int round = 1; round <= rounds; round++) {
         for (Side side : sides) {
@@ -170,7 +169,7 @@ public final class Backups {
   private List<Double> measure(Side side) throws IOException, InterruptedException {
     if (history == History.COMPACTED) {
       Chores.compact(side.cluster().member(0));
-      settle(side); // the store deletes its files meanwhile
+      settle(side); // lets the store delete its files
     }
     long pid = side.cluster().member(0).pid();
     ProcessCost.resetPeak(pid);
@@ -185,7 +184,7 @@ public final class Backups {
     }
   }
 
-  /// Work whose time is measured.
+  /// A task to time.
   @FunctionalInterface
   private interface Work {
     void run() throws IOException, InterruptedException;

@@ -10,17 +10,16 @@ import io.kvorum.e2e.cluster.ClusterMember;
 import java.io.IOException;
 import java.util.List;
 
-/// Measures how long a member that was down takes to catch up, from its restart until it serves
-/// reads at the leader's revision. Compares Kvorum with default settings, Kvorum with a log that is
-/// kept completely, and etcd, by turns. Before each round, all members get back the same data
-/// directories.
+/// Measures how long a member takes to catch up after downtime, from its restart until it serves
+/// reads at the leader's revision. Alternates between Kvorum with default settings, Kvorum with
+/// full log retention, and etcd. The data directories are reset before each round.
 public final class CatchUp {
   private static final Keys KEYS = Keys.of(100_000);
   private static final Values VALUES = new Values(256);
 
   private CatchUp() {}
 
-  /// Runs the benchmark. Prints every result at once, and appends all of them to the results file.
+  /// Runs the benchmark, printing results as they arrive and appending them to the results file.
   ///
   /// @param arguments the number of missed revisions in thousands, and the number of rounds
   public static void main(String[] arguments) throws Exception {
@@ -39,7 +38,7 @@ public final class CatchUp {
         CatchUp::measure);
   }
 
-  /// Stops the last member, and then writes the revisions that it misses.
+  /// Stops the last member, then writes the revisions that it will miss.
   private static void fill(Contestant contestant, int missed)
       throws IOException, InterruptedException {
     Cluster cluster = contestant.cluster();

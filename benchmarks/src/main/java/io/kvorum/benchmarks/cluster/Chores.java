@@ -12,14 +12,13 @@ import io.kvorum.proto.etcd.RangeRequest;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
-/// Maintenance that operators do from time to time.
+/// Maintenance operations used by the benchmarks.
 public final class Chores {
   private static final long LIMIT_SECONDS = 120;
 
   private Chores() {}
 
-  /// Compacts all history, and waits until it is deleted. Servers in production do not keep all of
-  /// it either.
+  /// Compacts all history, as production servers do, and waits until it is physically deleted.
   public static void compact(ClusterMember member) {
     try {
       var _ =
@@ -32,13 +31,13 @@ public final class Chores {
                           .setPhysical(true)
                           .build()));
     } catch (StatusRuntimeException e) {
-      if (e.getStatus().getCode() != Status.Code.OUT_OF_RANGE) { // nothing was written since
+      if (e.getStatus().getCode() != Status.Code.OUT_OF_RANGE) { // already compacted
         throw e;
       }
     }
   }
 
-  /// The newest revision of the store.
+  /// Returns the store's current revision.
   public static long revision(ClusterMember member) {
     return on(member, Chores::revision);
   }

@@ -10,17 +10,17 @@ import io.kvorum.e2e.cluster.ClusterMember;
 import java.io.IOException;
 import java.util.List;
 
-/// Measures how long a member takes to catch up after it was paused (SIGSTOP) while clients wrote
-/// to the others. The time counts from the moment at which it continues until it serves reads at
-/// the leader's revision. This is like [CatchUp] without the start of a process. Compares Kvorum
-/// and etcd with default settings, by turns.
+/// Measures how long a member takes to catch up after being paused (SIGSTOP) while clients wrote to
+/// the others, from when it resumes until it serves reads at the leader's revision. Unlike
+/// [CatchUp], this excludes process startup. Alternates between Kvorum and etcd with default
+/// settings.
 public final class CutOff {
   private static final Keys KEYS = Keys.of(100_000);
   private static final Values VALUES = new Values(256);
 
   private CutOff() {}
 
-  /// Runs the benchmark. Prints every result at once, and appends all of them to the results file.
+  /// Runs the benchmark, printing results as they arrive and appending them to the results file.
   ///
   /// @param arguments the number of missed revisions in thousands, and the number of rounds
   public static void main(String[] arguments) throws Exception {
@@ -29,7 +29,7 @@ public final class CutOff {
     contest.add("etcd", ServerKind.ETCD, List.of());
     int missed = contest.many();
     contest.run(
-        "A member that stood still for %,d revisions, values of 256 B under %,d keys of 40 B."
+        "A member that was paused for %,d revisions, values of 256 B under %,d keys of 40 B."
             .formatted(missed, KEYS.count()),
         CutOff::found,
         contestant -> measure(contestant, missed));
@@ -42,7 +42,7 @@ public final class CutOff {
     DataDirectories.save(cluster);
   }
 
-  /// Measures one round. Each round begins with the same data directories.
+  /// Measures one round. Every round starts from the same data directories.
   private static Arrival measure(Contestant contestant, int missed)
       throws IOException, InterruptedException {
     Cluster cluster = contestant.cluster();

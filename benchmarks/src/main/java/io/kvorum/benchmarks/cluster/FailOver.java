@@ -12,13 +12,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 
-/// Measures how long writes stop when a cluster of three members loses its leader. If the leader is
-/// killed, this is the time from the kill to the first acknowledged write at the other members. If
-/// it is stopped with SIGTERM, it is the longest time between two acknowledged writes there.
-/// Compares Kvorum and etcd with default timings, by turns.
+/// Measures write unavailability when a three-member cluster loses its leader. For a killed leader,
+/// this is the time from the kill to the first write acknowledged by the survivors. For SIGTERM, it
+/// is the longest gap between two writes that they acknowledge. Alternates between Kvorum and etcd
+/// with default timings.
 ///
-/// At each remaining member, a write begins every [#PACE], even if earlier writes have not been
-/// answered.
+/// Each survivor receives a write every [#PACE], whether or not earlier writes have completed.
 public final class FailOver {
   private static final Duration PACE = Duration.ofMillis(10);
   private static final Duration PATIENCE = Duration.ofSeconds(30);
@@ -27,7 +26,7 @@ public final class FailOver {
 
   private FailOver() {}
 
-  /// One of the two clusters with its results.
+  /// A cluster under test and its results.
   private record Side(
       ServerKind kind, Cluster cluster, List<Duration> killed, List<Duration> stopped)
       implements AutoCloseable {
@@ -51,9 +50,9 @@ public final class FailOver {
     }
   }
 
-  /// Runs the benchmark, and prints a table.
+  /// Runs the benchmark and prints a table.
   ///
-  /// @param arguments the number of rounds, which is 20 by default
+  /// @param arguments the number of rounds; defaults to 20
   public static void main(String[] arguments) throws Exception {
     int rounds = arguments.length > 0 ? Integer.parseInt(arguments[0]) : 20;
     Path directory = Files.createTempDirectory("fail-over");
@@ -104,11 +103,11 @@ public final class FailOver {
   }
 
   private static void report(PrintStream out, Side kvorum, Side etcd) {
-    out.println("| leader | server | median ms | shortest | longest | rounds |");
+    out.println("| leader | server | median ms | min | max | rounds |");
     out.println("|---|---|---|---|---|---|");
     for (Side side : List.of(kvorum, etcd)) {
-      print(out, "killed: until the first write", side.kind(), side.killed());
-      print(out, "stopped: longest pause of writes", side.kind(), side.stopped());
+      print(out, "killed: time to first write", side.kind(), side.killed());
+      print(out, "stopped: longest write gap", side.kind(), side.stopped());
     }
     out.printf(
         Locale.ROOT,

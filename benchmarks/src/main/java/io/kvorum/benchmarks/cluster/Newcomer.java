@@ -10,20 +10,20 @@ import io.kvorum.e2e.cluster.ClusterMember;
 import java.io.IOException;
 import java.util.List;
 
-/// Measures how long a new member with an empty directory takes from its start until it serves
-/// reads at the leader's revision. The leader's log no longer contains the first entries, so the
-/// new member gets a snapshot. Compares Kvorum and etcd by turns. Each group has three members, and
-/// is restarted after it was filled.
+/// Measures how long a new member with an empty data directory takes from startup until it serves
+/// reads at the leader's revision. The leader's log no longer has the early entries, so the member
+/// receives a snapshot. Alternates between Kvorum and etcd. Each cluster has three members and is
+/// restarted after it is populated.
 public final class Newcomer {
   private static final int PUTS_PER_TXN = 32;
   private static final Values VALUES = new Values(256);
 
-  /// By default etcd keeps much more of the log, and would send all of it instead of a snapshot.
+  /// By default, etcd retains much more of the log and would send that instead of a snapshot.
   private static final List<String> ETCD_FLAGS = List.of("--snapshot-count=10000");
 
   private Newcomer() {}
 
-  /// Runs the benchmark. Prints every result at once, and appends all of them to the results file.
+  /// Runs the benchmark, printing results as they arrive and appending them to the results file.
   ///
   /// @param arguments the number of keys in thousands, and the number of rounds
   public static void main(String[] arguments) throws Exception {

@@ -18,8 +18,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/// Starts puts at several endpoints at a steady rate, and records when each of them was
-/// acknowledged.
+/// Sends puts to several endpoints at a fixed rate and records when each is acknowledged.
 final class PacedWriters implements AutoCloseable {
   private static final long DEADLINE_SECONDS = 10;
   private static final long POLL_MILLIS = 1;
@@ -73,9 +72,9 @@ final class PacedWriters implements AutoCloseable {
             });
   }
 
-  /// Waits until a write that began after `nanos` is acknowledged.
+  /// Waits for the first acknowledgment of a write that started after `nanos`.
   ///
-  /// @return the time from `nanos` to the acknowledgement
+  /// @return the time from `nanos` to the acknowledgment
   Duration firstAcknowledgedOfThoseBegunAfter(long nanos, Duration patience)
       throws InterruptedException, TimeoutException {
     while (System.nanoTime() - nanos < patience.toNanos()) {
@@ -92,8 +91,7 @@ final class PacedWriters implements AutoCloseable {
     throw new TimeoutException("no write for " + patience);
   }
 
-  /// The longest time between two successive acknowledgements, of which the second came after
-  /// `nanos`.
+  /// Returns the longest gap between consecutive acknowledgments that ends after `nanos`.
   Duration longestPauseSince(long nanos) {
     List<Long> ends = new ArrayList<>();
     acknowledged.forEach(write -> ends.add(write.endedNanos() - nanos));

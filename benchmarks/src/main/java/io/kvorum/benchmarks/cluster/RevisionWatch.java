@@ -12,13 +12,13 @@ import java.net.Socket;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
-/// Finds out when a member serves reads at a revision by asking it every few milliseconds.
+/// Polls a member every few milliseconds to detect when it has reached a revision.
 final class RevisionWatch {
   private static final long POLL_MILLIS = 5;
 
   private RevisionWatch() {}
 
-  /// The revision at which the member answers serializable reads.
+  /// Returns the member's revision, as seen by a serializable read.
   static long revisionOf(ClusterMember member) {
     ManagedChannel channel = PacedWriters.channel(member.endpoint());
     try {
@@ -40,11 +40,11 @@ final class RevisionWatch {
         .getRevision();
   }
 
-  /// Waits until the member answers serializable reads at `revision`.
+  /// Waits until the member serves serializable reads at `revision`.
   static void await(ClusterMember member, long revision, Duration patience)
       throws IOException, InterruptedException {
     long deadline = System.nanoTime() + patience.toNanos();
-    while (!isListening(member)) { // a channel would wait longer after each failed attempt
+    while (!isListening(member)) { // a gRPC channel would back off after each failed attempt
       pause(member, deadline);
     }
     ManagedChannel channel = PacedWriters.channel(member.endpoint());
@@ -61,7 +61,7 @@ final class RevisionWatch {
     try {
       return revision(channel) >= revision;
     } catch (StatusRuntimeException _) {
-      return false; // the member does not serve yet
+      return false; // not serving yet
     }
   }
 
@@ -79,7 +79,7 @@ final class RevisionWatch {
       throw new IOException(member.name() + " has exited; see " + member.logFile());
     }
     if (System.nanoTime() - deadline > 0) {
-      throw new IOException(member.endpoint() + " has not caught up in time");
+      throw new IOException(member.endpoint() + " did not catch up in time");
     }
     Thread.sleep(POLL_MILLIS);
   }

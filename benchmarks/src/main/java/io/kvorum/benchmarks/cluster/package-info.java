@@ -1,4 +1,4 @@
-/// Measures how long groups of members take when a member joins, returns, or fails.
+/// Measures how long a cluster takes to recover when a member joins, rejoins or fails.
 @NullMarked
 package io.kvorum.benchmarks.cluster;
 

@@ -1,9 +1,9 @@
 package io.kvorum.benchmarks.compare;
 
-/// The ratio of Kvorum to etcd that a figure must reach (`limit`), and the one that it should reach
-/// (`aim`). A component that does not apply is NaN, which no comparison satisfies.
+/// The Kvorum-to-etcd ratio that a metric must reach (`limit`) and its stretch goal (`aim`).
+/// Components that do not apply are NaN, which fails every comparison.
 ///
-/// @param millis a latency that meets the target whatever etcd's is
+/// @param millis an absolute latency that meets the target regardless of etcd's
 record Bar(Figure figure, double limit, double aim, double millis) {
   Bar(Figure figure, double limit, double aim) {
     this(figure, limit, aim, Double.NaN);
@@ -13,7 +13,7 @@ record Bar(Figure figure, double limit, double aim, double millis) {
     return new Bar(latency, Double.NaN, Double.NaN, millis);
   }
 
-  /// A latency of at most etcd's or `millis`, whichever is higher.
+  /// Requires a latency no higher than the greater of etcd's and `millis`.
   static Bar atMostEtcdOr(Figure latency, double millis) {
     return new Bar(latency, 1, Double.NaN, millis);
   }

@@ -7,22 +7,22 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 
-/// One case of the comparison. Both servers run it by turns, round after round.
+/// A benchmark case. The two servers take turns running it in each round.
 interface Case {
   String name();
 
-  /// The required ratios, in the order of the table.
+  /// The required ratios, in table order.
   List<Bar> bars();
 
-  /// Runs the same load before the measurement, so that both servers are warm.
+  /// Warms up a server by running the same workload before the measurement.
   ///
-  /// @return the results of each second
+  /// @return the per-second results
   default List<Second> warm(Cluster cluster, Duration time)
       throws IOException, InterruptedException {
     return List.of();
   }
 
-  /// Runs the case once with one of the servers.
+  /// Runs the case once against one server.
   Map<Figure, Double> measure(Cluster cluster, Duration time)
       throws IOException, InterruptedException;
 }

@@ -15,8 +15,8 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 
-/// A single member with an empty directory gets a load as soon as it has started. Measures what it
-/// does in the first half minute.
+/// Measures the first 30 seconds of a single member that starts with an empty data directory and is
+/// put under load immediately.
 record ColdCase(String name, Workload load, int connections, int inFlight, List<Bar> bars)
     implements Case {
   private static final Duration FIRST = Duration.ofSeconds(10);
@@ -26,7 +26,7 @@ record ColdCase(String name, Workload load, int connections, int inFlight, List<
     this(name, load, connections, inFlight, List.of(bars));
   }
 
-  /// Warms only the load generator. The member that is measured must be cold.
+  /// Warms up only the load generator. The member under test must be cold.
   @Override
   public List<Second> warm(Cluster cluster, Duration time)
       throws IOException, InterruptedException {
@@ -71,7 +71,7 @@ record ColdCase(String name, Workload load, int connections, int inFlight, List<
     return timeline.stream().limit(seconds).mapToLong(Second::operations).sum();
   }
 
-  /// The CPU seconds of the JVM's compilers. etcd has none.
+  /// Returns the CPU seconds of the JIT compiler threads. etcd has none.
   private static double compiling(Map<String, Double> secondsByThread) {
     return secondsByThread.entrySet().stream()
         .filter(thread -> thread.getKey().matches("C[12] .*"))

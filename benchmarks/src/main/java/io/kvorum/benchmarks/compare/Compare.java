@@ -25,14 +25,14 @@ import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/// Starts etcd and Kvorum, and puts the same loads on them by turns. Writes a table of ratios, a
-/// plot, and a file with every single figure. The server whose turn it is not runs without load.
+/// Starts etcd and Kvorum and runs the same workloads against each in turn, while the other is
+/// idle. Writes a table of ratios, a plot and the raw results.
 @Command(
     name = "benchmarks/compare",
     description = "Compares Kvorum with etcd, case by case, and writes tables and a plot.",
     sortOptions = false)
 public final class Compare implements Callable<Integer> {
-  private static final int PUTS_PER_TXN = 100; // etcd takes no more than 128 by default
+  private static final int PUTS_PER_TXN = 100; // etcd's default limit is 128
 
   @Option(
       names = "--members",
@@ -40,25 +40,21 @@ public final class Compare implements Callable<Integer> {
       description = "number of members of each cluster: 1 or 3 (${DEFAULT-VALUE})")
   private int members;
 
-  /// Further flags of all servers. Long runs need a larger quota than the default of 2 GiB.
+  /// Additional flags for all servers. Long runs exceed the default quota of 2 GiB.
   private final List<String> flags = new ArrayList<>(List.of("--quota-backend-bytes=8589934592"));
 
   @Option(names = "--cold", description = "measure new processes in their first 30 s instead")
   private boolean cold;
 
-  @Option(
-      names = "--tls",
-      description = "measure one member with clients that use TLS, beside others that do not")
+  @Option(names = "--tls", description = "measure one member with and without client TLS")
   private boolean tls;
 
-  @Option(
-      names = "--auth",
-      description = "measure one member with users and permissions, beside the same without them")
+  @Option(names = "--auth", description = "measure one member with and without auth")
   private boolean auth;
 
   @Option(
       names = "--neighbors",
-      description = "measure the latency of a well-behaved client beside greedy ones")
+      description = "measure the latency of a well-behaved client alongside greedy ones")
   private boolean neighbors;
 
   @Option(names = "--values", description = "measure puts with values of 256 B and of 8 KiB")
@@ -66,24 +62,23 @@ public final class Compare implements Callable<Integer> {
 
   @Option(
       names = "--etcd",
-      description = "directory of the etcd to compare with (what e2e/etcd/build has built)")
+      description = "directory of the etcd to compare with (the output of e2e/etcd/build)")
   private @Nullable Path etcd;
 
   @Option(
       names = "--rounds",
-      description = "how often each server runs each case (5; 3 with --values, 2 with --neighbors)")
+      description = "rounds per server and case (5; 3 with --values, 2 with --neighbors)")
   private @Nullable Integer rounds;
 
   @Option(
       names = "--seconds",
-      description = "seconds that each run is measured (5; 3 with --neighbors)")
+      description = "measurement time per round in seconds (5; 3 with --neighbors)")
   private @Nullable Integer seconds;
 
   @Option(
       names = "--warm-up",
       description =
-          "seconds for which both servers get the load before it is measured"
-              + " (20; 15 with --values, 1 with --neighbors)")
+          "warm-up time per server in seconds" + " (20; 15 with --values, 1 with --neighbors)")
   private @Nullable Integer warmUpSeconds;
 
   @Option(
@@ -98,10 +93,10 @@ public final class Compare implements Callable<Integer> {
   private @Nullable Path results;
 
   @Option(names = "--help", usageHelp = true, description = "print this help and exit")
-  @SuppressWarnings("UnusedVariable") // picocli reads it
+  @SuppressWarnings("UnusedVariable") // read by picocli
   private boolean help;
 
-  /// The sets of cases, of which a run measures one.
+  /// A set of cases. Each run measures one suite.
   private enum Suite {
     ONE_MEMBER("--members 1", "compare-1"),
     THREE_MEMBERS("--members 3", "compare-3"),
@@ -132,20 +127,20 @@ public final class Compare implements Callable<Integer> {
     if (etcd != null) {
       var _ = System.setProperty("kvorum.etcd", etcd.toAbsolutePath().toString());
     }
-    String provenance = // first, because the checkout may change during a long run
+    String provenance = // captured first, because the checkout can change during a long run
         Provenance.line()
             + ", "
             + Provenance.said(ServerKind.ETCD.command().getFirst(), "--version");
     Comparison comparison = new Comparison();
     Path directory = Files.createTempDirectory("compare");
-    System.out.println("servers live in " + directory);
+    System.out.println("data directory: " + directory);
     for (Stage stage : stages(suite, directory)) {
       List<Case> cases = stage.cases().stream().filter(one -> one.name().contains(only)).toList();
       if (!cases.isEmpty()) {
         run(stage, cases, directory.resolve(stage.name().replace(' ', '-')), comparison);
       }
     }
-    Directories.delete(directory); // after a failure it is kept for analysis
+    Directories.delete(directory); // retained for debugging after a failure
     ComparisonReport report = new ComparisonReport(comparison, command(suite), provenance);
     report.print(System.out);
     report.write(
@@ -172,8 +167,8 @@ public final class Compare implements Callable<Integer> {
     if (selected.size() > 1 || (members != 1 && members != 3)) {
       throw new CommandLine.ParameterException(
           new CommandLine(this),
-          "there are cases for 1 and for 3 members; --cold, --tls, --auth, --neighbors and --values"
-              + " each have their own cases for 1");
+          "--members must be 1 or 3; --cold, --tls, --auth, --neighbors and --values"
+              + " are mutually exclusive and require 1 member");
     }
     return selected.isEmpty() ? Suite.ONE_MEMBER : selected.getFirst();
   }
@@ -236,7 +231,7 @@ public final class Compare implements Callable<Integer> {
               .write(Keys.of(stage.filled()), stage.filled(), PUTS_PER_TXN);
         }
       }
-      // A new process still compiles after one warm-up, so the first one takes twice as long.
+      // A new process is still JIT-compiling after one warm-up period, so the first is doubled.
       int warmUp = 2 * warmUpSeconds();
       for (Case one : cases) {
         run(one, Duration.ofSeconds(warmUp), clusters, comparison);

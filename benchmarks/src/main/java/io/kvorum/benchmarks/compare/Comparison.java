@@ -9,16 +9,16 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/// All figures of a comparison, with the cases in the order in which they were measured.
+/// The results of a comparison, with cases in the order they were measured.
 final class Comparison {
   private final Map<Case, Map<ServerKind, Turns>> cases = new LinkedHashMap<>();
 
-  /// The figures of one server in one case.
+  /// The results of one server in one case.
   ///
-  /// @param cold the results of each second of the warm-up
+  /// @param cold the per-second results of the warm-up
   /// @param figures one map per round
   record Turns(List<Second> cold, List<Map<Figure, Double>> figures) {
-    /// The median of a figure over all rounds, or NaN if the case does not have this figure.
+    /// Returns the median of a metric across rounds, or NaN if the case does not report it.
     double median(Figure figure) {
       return Median.of(
           figures.stream().map(round -> round.getOrDefault(figure, Double.NaN)).toList());

@@ -14,9 +14,9 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/// Writes a comparison as tables, as a plot, and as a file with all figures.
+/// Writes a comparison as Markdown tables, a plot and a CSV file of raw results.
 final class ComparisonReport {
-  /// The seconds of the first load on a new server that the table shows.
+  /// The warm-up seconds shown in the cold-start table.
   private static final int[] COLD = {1, 2, 3, 5, 10, 20};
 
   private final Comparison comparison;
@@ -36,7 +36,7 @@ final class ComparisonReport {
     lines().forEach(out::println);
   }
 
-  /// Writes `name.md`, `name.svg` and `name.csv`, and replaces those of an earlier run.
+  /// Writes `name.md`, `name.svg` and `name.csv`, overwriting earlier results.
   void write(Path directory, String name) throws IOException {
     List<String> page = new ArrayList<>(lines());
     page.add("");
@@ -55,7 +55,7 @@ final class ComparisonReport {
     lines.add("");
     lines.add(provenance + ". Medians of all rounds; values have 256 B unless stated otherwise.");
     lines.add("");
-    lines.add("| case | figure | etcd | Kvorum | ratio | bar | aim | |");
+    lines.add("| case | metric | etcd | Kvorum | ratio | target | goal | |");
     lines.add("|---|---|---|---|---|---|---|---|");
     for (Case one : comparison.cases()) {
       for (Bar bar : one.bars()) {
@@ -63,7 +63,7 @@ final class ComparisonReport {
       }
     }
     lines.add("");
-    lines.add("Other figures of the same rounds:");
+    lines.add("Other metrics from the same rounds:");
     lines.add("");
     lines.add("| case | server | " + header() + " |");
     lines.add("|---|---|" + "---|".repeat(figures().size()));
@@ -91,7 +91,7 @@ final class ComparisonReport {
           0,
           List.of(
               "",
-              "Cold figures: operations in the given second of the first load.",
+              "Cold start: operations in the given second of the warm-up.",
               "",
               "| case | server | " + coldHeader() + " |",
               "|---|---|" + "---|".repeat(COLD.length)));
@@ -110,12 +110,10 @@ final class ComparisonReport {
             Double.isFinite(ratio) ? String.format(Locale.ROOT, "**%.2f**", ratio) : "",
             bar.words(),
             bar.aimWords(),
-            bar.reachesAim(ratio)
-                ? "aim reached"
-                : comparison.holds(one, bar) ? "holds" : "MISSED");
+            bar.reachesAim(ratio) ? "goal reached" : comparison.holds(one, bar) ? "met" : "MISSED");
   }
 
-  /// The figures that at least one case has.
+  /// Returns the metrics reported by at least one case.
   private List<Figure> figures() {
     return Stream.of(Figure.values()).filter(comparison::has).toList();
   }
@@ -149,7 +147,7 @@ final class ComparisonReport {
     return String.join(" | ", counts);
   }
 
-  /// The lines of the CSV file, one per round and figure.
+  /// Returns the CSV lines, one per round and metric.
   private List<String> everything() {
     List<String> lines = new ArrayList<>();
     lines.add("case,server,round,figure,value");
@@ -181,8 +179,8 @@ final class ComparisonReport {
             .collect(Collectors.joining(", "));
   }
 
-  /// Writes a number with three significant digits, or with all digits before the decimal point.
-  /// Writes nothing for NaN, and "fails" for the infinite latency of failed requests.
+  /// Formats a number with three significant digits, or its whole integer part if that is longer.
+  /// NaN yields an empty string, and the infinite latency of failed requests yields "fails".
   private static String plain(double value) {
     if (Double.isNaN(value)) {
       return "";

@@ -1,20 +1,20 @@
 package io.kvorum.benchmarks.compare;
 
-/// The kinds of figures that are compared, and whether a higher value is better.
+/// A metric to compare, and whether higher is better.
 enum Figure {
   THROUGHPUT("operations per second", true),
   EVENTS("events per second", true),
   CPU("µs of server CPU per operation", false),
   P50("p50, ms", false),
   P99("p99, ms", false),
-  LOADER_CPU("µs of the loader's CPU per operation", false),
+  LOADER_CPU("µs of client CPU per operation", false),
   LIST("median list of 50 keys, ms", false),
   KEEP_ALIVE("median keep-alive, ms", false),
   FAILED_LISTS("% of lists failed", false),
   FAILED_KEEP_ALIVES("% of keep-alives failed", false),
   GREEDY_THROUGHPUT("greedy operations per second", true),
   GREEDY_ERRORS("greedy errors", false),
-  ADDED_CPU("µs of server CPU per operation that access control adds", false),
+  ADDED_CPU("µs of server CPU per operation added by auth", false),
   ADDED_MEMORY("MiB added", false),
   RESIDENT("MiB resident", false),
   SECONDS("seconds until ready", false),
@@ -25,7 +25,7 @@ enum Figure {
   SECOND_3("operations in second 3", true),
   SECOND_5("operations in second 5", true),
   SECOND_20("operations in second 20", true),
-  COMPILING("s of CPU for compilers in the first 10 s", false);
+  COMPILING("s of JIT CPU in the first 10 s", false);
 
   final String label;
   final boolean moreIsBetter;

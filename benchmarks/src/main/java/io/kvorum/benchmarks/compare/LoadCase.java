@@ -18,10 +18,10 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 
-/// Puts a load on a running group, and measures throughput, latency, and the CPU time of all
-/// members.
+/// Runs a workload against a running cluster and measures throughput, latency and the CPU time of
+/// all members.
 ///
-/// @param target the members to which the requests go
+/// @param target the members that receive the requests
 record LoadCase(
     String name,
     Workload load,
@@ -33,7 +33,7 @@ record LoadCase(
     implements Case {
   private static final Duration SETTLING = Duration.ofSeconds(1);
 
-  /// The members to which the requests go.
+  /// The members that receive the requests.
   enum Target {
     ALL_MEMBERS,
     FOLLOWER
@@ -47,13 +47,13 @@ record LoadCase(
     return new LoadCase(name, load, connections, inFlight, Target.FOLLOWER, access, bars);
   }
 
-  /// The same case over TLS.
+  /// Returns this case over TLS.
   LoadCase encrypted(SslContext with) {
     return new LoadCase(
         name + " over TLS", load, connections, inFlight, target, Access.encrypted(with), bars);
   }
 
-  /// The same case, with calls of a user.
+  /// Returns this case with authenticated calls.
   LoadCase as(String token) {
     return new LoadCase(name, load, connections, inFlight, target, Access.ofUser(token), bars);
   }
@@ -67,7 +67,7 @@ record LoadCase(
   @Override
   public Map<Figure, Double> measure(Cluster cluster, Duration time)
       throws IOException, InterruptedException {
-    if (access.token().isEmpty()) { // only root may compact
+    if (access.token().isEmpty()) { // compaction requires root
       Chores.compact(cluster.leader());
     }
     LoadResult result = run(cluster, SETTLING, time);

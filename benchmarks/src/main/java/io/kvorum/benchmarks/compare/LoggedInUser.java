@@ -19,11 +19,11 @@ import io.kvorum.proto.etcd.AuthUserGrantRoleRequest;
 import io.kvorum.proto.etcd.AuthenticateRequest;
 import java.util.List;
 
-/// Access control on a member, and two users who may read and write all keys. Closing this object
-/// turns access control off, and removes all users.
+/// Enables auth on a member and creates two users with read-write access to all keys. Closing it
+/// disables auth and deletes all users.
 final class LoggedInUser implements AutoCloseable {
   private static final String NAME = "bench";
-  private static final String PASSWORD = "the password of everybody";
+  private static final String PASSWORD = "benchmark-password";
   private static final String NEIGHBOR = "neighbor";
   private static final String ROOT = "root";
   private static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
@@ -66,12 +66,12 @@ final class LoggedInUser implements AutoCloseable {
         .getToken();
   }
 
-  /// The token of the user.
+  /// The first user's token.
   String token() {
     return token;
   }
 
-  /// Authenticates the second user, and returns its token.
+  /// Authenticates the second user and returns its token.
   String neighborToken() {
     return logIn(NEIGHBOR);
   }

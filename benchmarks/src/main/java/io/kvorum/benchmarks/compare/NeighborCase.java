@@ -15,10 +15,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/// Measures the median latency of a well-behaved client beside a greedy one. Auth is enabled, and
-/// the two are different users.
+/// Measures the median latency of a well-behaved client alongside a greedy one. Auth is enabled,
+/// and they run as different users.
 ///
-/// @param load what the greedy client does; empty for the baseline without it
+/// @param load the greedy client's workload; empty for the baseline
 record NeighborCase(GreedyClient greedy, Optional<GreedyLoad> load) implements Case {
   private static final int PER_SECOND = 20;
   private static final int WARM_UP_PER_SECOND = 2_000;
@@ -41,8 +41,8 @@ record NeighborCase(GreedyClient greedy, Optional<GreedyLoad> load) implements C
         Bar.atMostEtcdOr(Figure.LIST, TARGET_MILLIS), Bar.atMost(Figure.KEEP_ALIVE, TARGET_MILLIS));
   }
 
-  /// Warms up the measured requests, and the greedy puts. A single request of the other greedy
-  /// loads can take etcd many seconds.
+  /// Warms up the measured requests and the greedy puts. The other greedy workloads are skipped,
+  /// because a single request can take etcd many seconds.
   @Override
   public List<Second> warm(Cluster cluster, Duration time)
       throws IOException, InterruptedException {

@@ -5,11 +5,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 
-/// Draws each row of the table as a bar that shows how many times better than etcd Kvorum is, on a
-/// logarithmic scale. One mark shows the required ratio, and another one the aim.
+/// Plots Kvorum's improvement over etcd as a log-scale bar chart with one bar per table row.
+/// Markers show the required ratio and the stretch goal.
 final class RatioPlot {
   private static final int WIDTH = 900;
-  private static final int LEFT = 420; // where the names end
+  private static final int LEFT = 420; // right edge of the labels
   private static final int ROW = 26;
   private static final int TOP = 60;
   private static final double LEAST = 0.25; // the ratio at the left edge
@@ -33,7 +33,7 @@ final class RatioPlot {
         <svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 %d %d" font-family="sans-serif" font-size="12">
         <rect width="100%%" height="100%%" fill="white"/>"""
             .formatted(WIDTH, height));
-    text(10, 20, "start", "How many times better than etcd; dark mark: required, light mark: aim");
+    text(10, 20, "start", "Improvement over etcd; dark marker: target, light marker: goal");
     text(10, 38, "start", provenance);
     for (double times : GRID) {
       element(

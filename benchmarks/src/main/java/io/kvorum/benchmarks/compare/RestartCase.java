@@ -15,11 +15,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 
-/// Ends a single member and starts it again. Measures the time until it reports that it is healthy,
-/// for which both servers make a linearizable read, and its memory shortly after.
+/// Restarts a single member. Measures the time until it reports healthy, which involves a
+/// linearizable read on both servers, and its memory shortly afterward.
 ///
-/// @param load the load under which the member is killed; if empty, it is stopped without load
-///   instead
+/// @param load the workload during which the member is killed; if empty, the idle member is stopped
+///   gracefully
 record RestartCase(String name, List<Workload> load, List<Bar> bars) implements Case {
   private static final Duration SETTLING = Duration.ofSeconds(2);
   private static final Executor OWN_THREAD = task -> Thread.ofPlatform().daemon().start(task);
@@ -51,7 +51,7 @@ record RestartCase(String name, List<Workload> load, List<Bar> bars) implements 
           CompletableFuture.runAsync(() -> run(generator), OWN_THREAD);
       Thread.sleep(time);
       if (running.isDone()) {
-        throw new IOException("the load has ended before the server was killed");
+        throw new IOException("the workload finished before the server was killed");
       }
       member.kill();
       running.join();

@@ -20,10 +20,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/// A group of cases that use the same servers. Each stage starts new servers.
+/// A group of cases that share servers. Each stage starts fresh servers.
 ///
-/// @param filled how many keys are written before the first case
-/// @param wrapper a command that starts the servers, such as one that limits their cores; may be
+/// @param filled the number of keys written before the first case
+/// @param wrapper a command prefix for the servers, for example to restrict their cores; can be
 ///   empty
 record Stage(String name, int filled, List<String> wrapper, List<Case> cases) {
   private static final Values VALUES = new Values(256);
@@ -34,7 +34,7 @@ record Stage(String name, int filled, List<String> wrapper, List<Case> cases) {
     this(name, filled, List.of(), cases);
   }
 
-  /// The cases for processes that have just been started, with all cores and with one.
+  /// Cold-start cases, on all cores and on one.
   static List<Stage> cold() {
     PutLoad puts = new PutLoad(FEW, VALUES);
     return List.of(
@@ -70,7 +70,7 @@ record Stage(String name, int filled, List<String> wrapper, List<Case> cases) {
                     new Bar(Figure.FIRST_20, 0.7, 1)))));
   }
 
-  /// The cases that show what TLS costs: the same loads with and without it.
+  /// Cases that measure TLS overhead by running the same workloads with and without it.
   static List<Stage> tls(CertificateFiles certificates) throws IOException {
     SslContext encryption =
         GrpcSslContexts.forClient()
@@ -89,7 +89,7 @@ record Stage(String name, int filled, List<String> wrapper, List<Case> cases) {
             List.of(put, put.encrypted(encryption), get, get.encrypted(encryption))));
   }
 
-  /// The cases that show what access control costs: the same loads with and without it.
+  /// Cases that measure auth overhead by running the same workloads with and without it.
   static List<Stage> users() {
     PutLoad puts = new PutLoad(FEW, VALUES);
     Bar added = new Bar(Figure.ADDED_CPU, 1, 0.5);
@@ -104,7 +104,7 @@ record Stage(String name, int filled, List<String> wrapper, List<Case> cases) {
                         "get 16×4", new RangeLoad(FEW, Shape.KEY, 1, false), 16, 4, added)))));
   }
 
-  /// The cases that show how well a server isolates a well-behaved client from a greedy one.
+  /// Cases that measure how well a server isolates a well-behaved client from a greedy one.
   static List<Stage> neighbors() throws IOException {
     GreedyClient greedy = new GreedyClient();
     List<Case> cases = new ArrayList<>();
@@ -115,7 +115,7 @@ record Stage(String name, int filled, List<String> wrapper, List<Case> cases) {
     return List.of(new Stage("neighbors", GreedyLoad.KEYS.count(), cases));
   }
 
-  /// The cases that show how the size of the values affects puts.
+  /// Cases that measure the effect of value size on puts.
   static List<Stage> valueSizes() {
     return List.of(
         new Stage(
@@ -138,7 +138,7 @@ record Stage(String name, int filled, List<String> wrapper, List<Case> cases) {
                     new Bar(Figure.CPU, 1, 0.55)))));
   }
 
-  /// The cases for clusters with this many members.
+  /// The standard cases for a cluster of the given size.
   static List<Stage> of(int members) {
     return members == 1
         ? List.of(writes(), reads(), watches(), kubernetes(), million())

@@ -12,8 +12,8 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 
-/// Measures how much memory watch streams add to a server that has just started and has had a short
-/// warm-up. All streams watch the same key, which is written at the same time.
+/// Measures the memory that watch streams add to a restarted server after a short warm-up. All
+/// streams watch the same key, which is written concurrently.
 record StreamMemoryCase(String name, FanOutLoad one, FanOutLoad many, List<Bar> bars)
     implements Case {
 
@@ -33,7 +33,7 @@ record StreamMemoryCase(String name, FanOutLoad one, FanOutLoad many, List<Bar> 
     LoadPlan plan = LoadPlan.closed(List.of(member.endpoint()), 1, 1).lasting(Duration.ZERO, time);
     try (LoadGenerator generator = new LoadGenerator(plan, Progress.none())) {
       if (generator.run(load).total().operations() == 0) {
-        throw new IOException("no event has come to " + load.watchers() + " watchers");
+        throw new IOException("no events were delivered to " + load.watchers() + " watchers");
       }
       return ProcessCost.of(member.pid()).residentBytes() / (double) (1 << 20);
     }

@@ -8,9 +8,9 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 
-/// Puts a load on a member three times in each turn: without access control, then for a user who
-/// needs his permissions for it, and then again without. So the difference does not depend on how
-/// the speed of the machine changes, or on how warm the member is.
+/// Measures auth overhead. Each round runs the workload three times: without auth, as a user
+/// subject to permission checks, and without auth again. This cancels out drift in machine speed
+/// and warm-up effects.
 record UsersCase(LoadCase load) implements Case {
   @Override
   public String name() {

@@ -1,5 +1,5 @@
-/// Compares Kvorum with etcd. Both get the same loads by turns on the same machine, and the results
-/// are ratios.
+/// Compares Kvorum with etcd by alternating the same workloads on the same machine. Results are
+/// reported as ratios.
 @NullMarked
 package io.kvorum.benchmarks.compare;
 

@@ -6,12 +6,12 @@ import io.grpc.stub.MetadataUtils;
 import io.netty.handler.ssl.SslContext;
 import java.util.Optional;
 
-/// How clients connect to the servers.
+/// The TLS and auth settings of client connections.
 ///
-/// @param encryption with what the connections are encrypted; empty for those without TLS
-/// @param token the token of the user who makes the calls; empty if servers do not ask for one
+/// @param encryption the TLS context; empty for plaintext
+/// @param token the auth token; empty if auth is disabled
 public record Access(Optional<SslContext> encryption, Optional<String> token) {
-  /// Without TLS and without a user.
+  /// Plaintext and unauthenticated.
   public static final Access PLAIN = new Access(Optional.empty(), Optional.empty());
 
   private static final Metadata.Key<String> TOKEN =

@@ -5,10 +5,10 @@ import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/// The command `kvorum bench`.
+/// The `kvorum bench` command.
 @Command(
     name = "kvorum bench",
-    description = "Puts a load on any server with the etcd v3 API, and measures it.",
+    description = "Benchmarks any server that implements the etcd v3 API.",
     subcommands = {
       PutCommand.class,
       RangeCommand.class,
@@ -22,7 +22,7 @@ import picocli.CommandLine.Option;
     })
 public final class Bench {
   @Option(names = "--help", usageHelp = true, description = "print this help and exit")
-  @SuppressWarnings("UnusedVariable") // picocli reads it
+  @SuppressWarnings("UnusedVariable") // read by picocli
   private boolean help;
 
   private Bench() {}
@@ -34,7 +34,7 @@ public final class Bench {
             .execute(arguments));
   }
 
-  /// Reports in one line what is wrong with the settings, the server or a file.
+  /// Reports a usage, server or file error on one line.
   private static int failed(Exception failure, CommandLine command) throws Exception {
     if (!(failure instanceof IllegalArgumentException || failure instanceof IOException)) {
       throw failure;

@@ -22,7 +22,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// Writes many pairs as fast as a server accepts them, over a few connections, and prints its
+/// Bulk-loads key-values over a few connections as fast as the server accepts them, and prints its
 /// progress.
 public final class BulkWriter {
   private static final int CONNECTIONS = 4;
@@ -44,22 +44,22 @@ public final class BulkWriter {
 
   /// Creates a writer.
   ///
-  /// @param label the beginning of each line that it prints
+  /// @param label the prefix of each output line
   public BulkWriter(String label, String endpoint, Values values) {
     this.label = label;
     this.endpoint = endpoint;
     this.values = values;
   }
 
-  /// Makes this writer jump between the keys, so that the order of their revisions is not that of
-  /// their names. It still reaches each key once per turn.
+  /// Writes keys with a large stride, so that revision order differs from key order. Each pass
+  /// still covers every key once.
   public BulkWriter scattering() {
     stride = LARGE_PRIME;
     return this;
   }
 
-  /// Writes the keys in turn until `puts` values are written, with `putsPerTxn` in each
-  /// transaction, and waits for all answers.
+  /// Cycles through the keys until `puts` values are written, `putsPerTxn` per transaction, and
+  /// waits for all responses.
   public void write(Keys keys, int puts, int putsPerTxn) throws IOException, InterruptedException {
     List<ManagedChannel> channels = new ArrayList<>();
     for (int i = 0; i < CONNECTIONS; i++) {
@@ -88,7 +88,7 @@ public final class BulkWriter {
 
   private void take(int many) throws IOException, InterruptedException {
     if (!room.tryAcquire(many, PATIENCE_SECONDS, TimeUnit.SECONDS)) {
-      throw new IOException(label + " takes no writes");
+      throw new IOException(label + " is not accepting writes");
     }
     if (failure.get() != null) {
       throw new IOException(label + " failed a write", failure.get());
@@ -130,7 +130,7 @@ public final class BulkWriter {
         TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - startNanos));
   }
 
-  /// Frees the place of a request when it is answered. Repeats it if the server was overloaded.
+  /// Releases a request's permits on completion, or retries it if the server was overloaded.
   private final class Answer {
     private final int puts;
     private final Consumer<Answer> call;

@@ -1,8 +1,8 @@
 package io.kvorum.benchmarks.load;
 
-/// Executes one operation after the other. Called only on the event loop of its connection.
+/// Executes operations sequentially. Confined to its connection's event loop.
 @FunctionalInterface
 interface Caller {
-  /// Begins the next operation. The previous one has ended.
+  /// Starts the next operation. Called only after the previous one has completed.
   void begin(Completion done);
 }

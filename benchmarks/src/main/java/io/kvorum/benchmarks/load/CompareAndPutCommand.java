@@ -5,7 +5,7 @@ import picocli.CommandLine.Mixin;
 
 @Command(
     name = "compare-and-put",
-    description = "Writes keys on condition that they have not changed.",
+    description = "Writes keys only if they have not changed.",
     sortOptions = false)
 final class CompareAndPutCommand extends LoadCommand {
   @Mixin private KeyOptions data = new KeyOptions();

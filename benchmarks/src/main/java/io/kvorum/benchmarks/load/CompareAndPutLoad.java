@@ -7,8 +7,8 @@ import io.kvorum.proto.etcd.TxnRequest;
 import io.kvorum.proto.etcd.TxnResponse;
 import java.util.SplittableRandom;
 
-/// Updates a key on condition that nobody has changed it, as optimistic writers do. Each caller has
-/// its own keys, so only the first update of each key finds an unexpected revision.
+/// Updates keys with compare-and-swap transactions. Each worker has its own keys, so only the first
+/// update of a key sees an unexpected revision.
 public record CompareAndPutLoad(Keys keys, Values values) implements Workload {
   private static final MethodDescriptor<TxnRequest, byte[]> TXN =
       RawAnswers.of(KVGrpc.getTxnMethod());

@@ -2,11 +2,11 @@ package io.kvorum.benchmarks.load;
 
 import io.grpc.Status;
 
-/// Receives the outcome of one operation, on the event loop of its connection.
+/// Receives the outcome of an operation on its connection's event loop.
 interface Completion {
-  /// Counts a successful operation.
+  /// Records a successful operation.
   ///
-  /// @param kind the kind of operation; the latencies of each kind are recorded separately
+  /// @param kind the operation type; latencies are recorded per type
   /// @param units the size of the operation: keys read or written, or events received
   void succeeded(String kind, long units);
 

@@ -10,15 +10,15 @@ import io.netty.channel.EventLoop;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// An HTTP/2 connection, and the event loop on which all its answers arrive.
+/// An HTTP/2 connection and the event loop that handles its responses.
 ///
-/// @param meter the meter of the event loop; several connections may share both
+/// @param meter the event loop's recorder; several connections can share both
 public record Connection(ManagedChannel channel, EventLoop loop, Meter meter) {
 
-  /// Sends a request that has one answer.
+  /// Makes a unary call.
   ///
-  /// @param failed called if the request fails
-  /// @param answered called with the bytes of the answer
+  /// @param failed called if the call fails
+  /// @param answered called with the serialized response
   <Q> void call(
       MethodDescriptor<Q, byte[]> method,
       Q request,
@@ -41,7 +41,7 @@ public record Connection(ManagedChannel channel, EventLoop loop, Meter meter) {
             if (!status.isOk()) {
               failed.accept(status);
             } else if (complete == null) {
-              failed.accept(Status.INTERNAL.withDescription("no answer"));
+              failed.accept(Status.INTERNAL.withDescription("no response"));
             } else {
               answered.accept(complete);
             }
@@ -49,14 +49,14 @@ public record Connection(ManagedChannel channel, EventLoop loop, Meter meter) {
         });
   }
 
-  /// Sends one request that may have any number of answers.
+  /// Makes a server-streaming call.
   <Q> void stream(
       MethodDescriptor<Q, byte[]> method, Q request, ClientCall.Listener<byte[]> listener) {
     open(method, request, listener).halfClose();
   }
 
-  /// Begins a call that sends more than one request. All answers are requested at once, so the
-  /// listener does not have to do that.
+  /// Opens a bidirectional stream. Requests all responses up front, so the listener needs no flow
+  /// control.
   <Q> ClientCall<Q, byte[]> open(
       MethodDescriptor<Q, byte[]> method, Q first, ClientCall.Listener<byte[]> listener) {
     ClientCall<Q, byte[]> call = channel.newCall(method, CallOptions.DEFAULT);

@@ -14,12 +14,11 @@ import io.kvorum.proto.etcd.WatchResponse;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
-/// Each caller writes a key of its own that it also watches many times. An operation ends when
-/// every watcher has received its event. With one watcher, this measures the latency from a write
-/// to its event.
+/// Each worker writes its own key, on which it has many watchers. An operation completes when every
+/// watcher has received the event. With one watcher, this measures write-to-event latency.
 ///
-/// @param watchers the number of watchers per caller
-/// @param streams the number of streams that these watchers share
+/// @param watchers the number of watchers per worker
+/// @param streams the number of streams that those watchers share
 public record FanOutLoad(Keys keys, Values values, int watchers, int streams) implements Workload {
   private static final MethodDescriptor<WatchRequest, byte[]> WATCH =
       RawAnswers.of(WatchGrpc.getWatchMethod());
@@ -28,7 +27,7 @@ public record FanOutLoad(Keys keys, Values values, int watchers, int streams) im
 
   public FanOutLoad {
     if (streams < 1 || watchers < streams) {
-      throw new IllegalArgumentException("at least one stream, and no fewer watchers than streams");
+      throw new IllegalArgumentException("streams must be between 1 and the number of watchers");
     }
   }
 
@@ -43,9 +42,9 @@ public record FanOutLoad(Keys keys, Values values, int watchers, int streams) im
     private final SplittableRandom random;
     private boolean opened;
     private int created; // watchers created so far
-    private int awaited; // missing events, and the answer to the put
+    private int awaited; // outstanding events plus the put response
     private @Nullable Completion waiting;
-    private @Nullable Status broken; // a missing watcher makes all results useless
+    private @Nullable Status broken; // a lost watcher invalidates all results
 
     Watched(Connection connection, ByteString key, SplittableRandom random) {
       this.connection = connection;

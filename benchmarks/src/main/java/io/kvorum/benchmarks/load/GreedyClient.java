@@ -9,14 +9,14 @@ import java.io.Writer;
 import java.nio.file.Path;
 import java.util.List;
 
-/// Runs one [GreedyLoad] at a time, on one connection, in a child JVM. The caller therefore shares
-/// no threads and no garbage collector with the load. The child serves all rounds, so that its code
-/// is compiled only once, and exits with its parent. Not thread-safe.
+/// Runs one [GreedyLoad] at a time over a single connection in a child JVM, so that it shares no
+/// threads or garbage collector with the caller. The child is reused across rounds to stay warm,
+/// and exits with its parent. Not thread-safe.
 public final class GreedyClient {
   private final Writer commands;
   private final BufferedReader replies;
 
-  /// What a load achieved from its start until its last response.
+  /// The results of a workload, from its start to its last response.
   public record Result(double operationsPerSecond, long errors) {}
 
   public GreedyClient() throws IOException {
@@ -38,12 +38,12 @@ public final class GreedyClient {
     replies = child.inputReader(UTF_8);
   }
 
-  /// Starts the load, and returns once it is running.
+  /// Starts the workload and returns once it is running.
   public void start(GreedyLoad load, String endpoint, String token) throws IOException {
     var _ = send(load + " " + endpoint + " " + token);
   }
 
-  /// Stops the load, and waits for the requests in flight.
+  /// Stops the workload and waits for in-flight requests.
   public Result stop() throws IOException {
     String[] figures = send("stop").split(" ", -1);
     return new Result(Double.parseDouble(figures[0]), Long.parseLong(figures[1]));
@@ -59,7 +59,7 @@ public final class GreedyClient {
     return reply;
   }
 
-  /// The child: replies with one line to each command, until its standard input is closed.
+  /// The child's entry point. Replies to each command with one line until standard input is closed.
   public static void main(String[] arguments) {
     BufferedReader commands = new BufferedReader(new InputStreamReader(System.in, UTF_8));
     int status = 1;

@@ -9,8 +9,8 @@ import io.kvorum.proto.etcd.RequestOp;
 import io.kvorum.proto.etcd.TxnRequest;
 import java.util.Collections;
 
-/// The loads with which one client can slow down all others. They read [#KEYS], which must exist
-/// with values of 256 bytes, and write only other keys.
+/// Workloads with which one client can starve the others. They read [#KEYS], which must exist with
+/// 256-byte values, and write only other keys.
 public enum GreedyLoad {
   LARGE_RANGES("64 concurrent ranges of 28 MB", 64),
   PUTS("5,000 puts in flight", 5_000),

@@ -11,15 +11,15 @@ import io.kvorum.proto.etcd.RequestOp;
 import io.kvorum.proto.etcd.TxnRequest;
 import io.kvorum.proto.etcd.TxnResponse;
 
-/// Builds the transactions of optimistic writers: they change a key if it has not changed, and read
-/// it otherwise.
+/// Builds compare-and-swap transactions, which modify a key if it is unchanged and read it
+/// otherwise.
 final class Guarded {
   private Guarded() {}
 
   /// Builds a transaction that writes a key.
   ///
-  /// @param modRevision the revision that the key must have, or 0 if it must not exist
-  /// @param lease the lease of the key, or 0 for none
+  /// @param modRevision the expected mod revision, or 0 if the key must not exist
+  /// @param lease the lease to attach, or 0 for none
   static TxnRequest put(ByteString key, ByteString value, long modRevision, long lease) {
     return change(
         key,
@@ -48,14 +48,14 @@ final class Guarded {
         .build();
   }
 
-  /// Returns the key's current revision from the answer to a refused transaction, or 0 if the key
-  /// does not exist.
+  /// Returns the key's mod revision from the response to a failed compare, or 0 if the key does not
+  /// exist.
   static long found(byte[] refused) {
     try {
       RangeResponse now = TxnResponse.parseFrom(refused).getResponses(0).getResponseRange();
       return now.getKvsCount() == 0 ? 0 : now.getKvs(0).getModRevision();
     } catch (InvalidProtocolBufferException e) {
-      throw new IllegalStateException("an invalid answer", e);
+      throw new IllegalStateException("malformed response", e);
     }
   }
 }

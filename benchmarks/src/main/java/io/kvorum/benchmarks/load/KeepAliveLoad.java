@@ -12,7 +12,7 @@ import java.time.Duration;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
-/// Each caller keeps its own lease alive, on its own stream.
+/// Each worker renews its own lease on its own stream.
 public record KeepAliveLoad(Duration ttl) implements Workload {
   private static final MethodDescriptor<LeaseGrantRequest, byte[]> GRANT =
       RawAnswers.of(LeaseGrpc.getLeaseGrantMethod());

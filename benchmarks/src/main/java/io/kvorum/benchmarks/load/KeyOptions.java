@@ -2,12 +2,12 @@ package io.kvorum.benchmarks.load;
 
 import picocli.CommandLine.Option;
 
-/// The options for the keys and values of a load.
+/// Command-line options for a workload's keys and values.
 final class KeyOptions {
   @Option(
       names = "--keys",
       defaultValue = "10000",
-      description = "number of different keys, of 40 bytes each (${DEFAULT-VALUE})")
+      description = "number of distinct 40-byte keys (${DEFAULT-VALUE})")
   private int keys;
 
   @Option(

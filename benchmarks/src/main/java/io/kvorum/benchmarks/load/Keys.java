@@ -4,19 +4,19 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import java.nio.charset.StandardCharsets;
 
-/// Names of keys. They consist of a prefix and 20 digits, so they are sorted by their numbers.
+/// A set of numbered keys. Each is a prefix followed by 20 digits, so keys sort numerically.
 ///
-/// @param prefix the prefix of all keys
+/// @param prefix the common prefix
 /// @param count the number of keys
 public record Keys(String prefix, int count) {
   private static final int DIGITS = 20;
 
-  /// This prefix has 20 bytes, so the keys have 40.
+  /// 20 bytes long, which makes 40-byte keys.
   private static final String PREFIX = "/registry/benchmark/";
 
   public Keys {
     if (count < 1) {
-      throw new IllegalArgumentException("at least one key is needed, not " + count);
+      throw new IllegalArgumentException("key count must be positive: " + count);
     }
   }
 
@@ -24,8 +24,7 @@ public record Keys(String prefix, int count) {
     return new Keys(PREFIX, count);
   }
 
-  /// Returns the key with this number. The number after the last one is allowed as the end of a
-  /// range.
+  /// Returns the key with this number. `count` is allowed as an exclusive range end.
   public ByteString key(long number) {
     byte[] start = prefix.getBytes(StandardCharsets.US_ASCII);
     byte[] name = new byte[start.length + DIGITS];
@@ -42,7 +41,7 @@ public record Keys(String prefix, int count) {
     return key(0);
   }
 
-  /// The first key after all of them.
+  /// The exclusive end of the key range.
   public ByteString end() {
     return key(count);
   }

@@ -8,14 +8,14 @@ import picocli.CommandLine.Option;
     description = {
       "Sends the requests of a Kubernetes API server: it creates, updates, deletes, reads, lists"
           + " and watches objects. Some of them have leases.",
-      "Each operation in flight has its own prefix. Units are the events of the watchers."
+      "Each operation in flight has its own prefix. Units are watch events."
     },
     sortOptions = false)
 final class KubernetesCommand extends LoadCommand {
   @Option(
       names = "--objects",
       defaultValue = "1000",
-      description = "largest number of objects under each prefix (${DEFAULT-VALUE})")
+      description = "maximum number of objects under each prefix (${DEFAULT-VALUE})")
   private int objects;
 
   @Option(

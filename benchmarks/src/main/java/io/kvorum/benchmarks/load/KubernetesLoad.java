@@ -21,14 +21,13 @@ import io.kvorum.proto.etcd.WatchResponse;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
-/// Sends the requests that a Kubernetes API server sends to its store. Each caller has its own kind
-/// of object under one prefix. It creates objects that do not exist, updates and deletes objects
-/// that have not changed, reads them, and lists all of them page by page at one revision. One
-/// object in ten has a lease, like the events of Kubernetes. Each caller also watches its prefix
-/// with previous values from its first operation on.
+/// Simulates a Kubernetes API server. Each worker owns one resource kind under its own prefix. It
+/// creates, updates and deletes objects with compare-and-swap, reads them, and lists them with
+/// pagination at a fixed revision. One object in ten has a lease, like Kubernetes events. From its
+/// first operation, each worker also watches its prefix with previous values.
 ///
-/// @param objects the largest number of objects of each caller
-/// @param page the number of keys per page when listing
+/// @param objects the maximum number of objects per worker
+/// @param page the page size for lists
 public record KubernetesLoad(Values values, int objects, int page) implements Workload {
   private static final MethodDescriptor<TxnRequest, byte[]> TXN =
       RawAnswers.of(KVGrpc.getTxnMethod());
@@ -40,7 +39,7 @@ public record KubernetesLoad(Values values, int objects, int page) implements Wo
       RawAnswers.of(LeaseGrpc.getLeaseGrantMethod());
   private static final long LEASE_SECONDS = 3600;
 
-  /// The shares of the operations in percent. The rest are updates.
+  /// The operation mix in percent. The remainder are updates.
   private static final int GETS = 30;
 
   private static final int LISTS = 2;
@@ -51,7 +50,7 @@ public record KubernetesLoad(Values values, int objects, int page) implements Wo
 
   public KubernetesLoad {
     if (objects < 1 || page < 1) {
-      throw new IllegalArgumentException("at least one object, and one per page");
+      throw new IllegalArgumentException("objects and page size must be positive");
     }
   }
 
@@ -65,7 +64,7 @@ public record KubernetesLoad(Values values, int objects, int page) implements Wo
     try {
       return RangeResponse.parseFrom(answer);
     } catch (InvalidProtocolBufferException e) {
-      throw new IllegalStateException("an invalid answer", e);
+      throw new IllegalStateException("malformed response", e);
     }
   }
 
@@ -73,8 +72,8 @@ public record KubernetesLoad(Values values, int objects, int page) implements Wo
     private final Connection connection;
     private final Keys keys;
     private final SplittableRandom random;
-    private final long[] revisions = new long[objects]; // of the last change of each object
-    private long lease; // 0 until it is granted
+    private final long[] revisions = new long[objects]; // mod revision of each object
+    private long lease; // 0 until granted
     private @Nullable Status watchEnded;
 
     Controller(Connection connection, Keys keys, SplittableRandom random) {
@@ -131,7 +130,7 @@ public record KubernetesLoad(Values values, int objects, int page) implements Wo
           answer -> {
             boolean taken = RawAnswers.number(answer, TxnResponse.SUCCEEDED_FIELD_NUMBER) == 1;
             if (!taken) {
-              revisions[object] = Guarded.found(answer); // the object is left from an earlier load
+              revisions[object] = Guarded.found(answer); // left over from an earlier run
               done.succeeded("refused", 0);
               return;
             }
@@ -148,7 +147,7 @@ public record KubernetesLoad(Values values, int objects, int page) implements Wo
           _ -> done.succeeded("get", 1));
     }
 
-    /// All pages of a list together count as one operation.
+    /// All pages of a list count as one operation.
     private void list(ByteString from, long revision, Completion done) {
       connection.call(
           RANGE,
@@ -172,7 +171,7 @@ public record KubernetesLoad(Values values, int objects, int page) implements Wo
       }
     }
 
-    /// Watches the prefix. The units of this load are the events of this watch.
+    /// Watches the prefix. Its events are this workload's units.
     private void watch() {
       var _ =
           connection.open(

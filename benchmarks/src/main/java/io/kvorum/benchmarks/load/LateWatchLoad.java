@@ -11,8 +11,8 @@ import io.kvorum.proto.etcd.WatchResponse;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
-/// Each caller watches all keys from a past revision until it has received this many events, and
-/// then begins again.
+/// Each worker repeatedly watches all keys from a past revision until it has received `events`
+/// events.
 public record LateWatchLoad(Keys keys, long fromRevision, int events) implements Workload {
   private static final MethodDescriptor<WatchRequest, byte[]> WATCH =
       RawAnswers.of(WatchGrpc.getWatchMethod());

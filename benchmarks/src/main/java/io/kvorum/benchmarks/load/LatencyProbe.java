@@ -23,10 +23,10 @@ import java.util.function.Predicate;
 
 /// A well-behaved client that lists 50 keys and renews a lease, each at a fixed rate.
 ///
-/// It is an open loop: every request is a call of its own that is sent on schedule, whatever
-/// happened to earlier ones, and its latency counts from the scheduled time. Unlike in
-/// [LoadGenerator], every request yields a sample. One that fails or times out counts as infinitely
-/// slow, so a server cannot improve its median by rejecting or starving requests.
+/// The probe is open-loop: every request is a separate call, sent on schedule regardless of earlier
+/// ones, and its latency is measured from the scheduled time. Unlike in [LoadGenerator], every
+/// request yields a sample. Failures and timeouts count as infinite latency, so a server cannot
+/// improve its median by rejecting or starving requests.
 public final class LatencyProbe implements AutoCloseable {
   private static final int LISTED_KEYS = 50;
   private static final Duration TIMEOUT = Duration.ofSeconds(5); // etcdctl's default
@@ -53,10 +53,10 @@ public final class LatencyProbe implements AutoCloseable {
 
   public record Result(Samples lists, Samples keepAlives) {}
 
-  /// Connects, and grants the lease. It gets a key, because renewing a lease requires permission
-  /// for its keys, and that check is part of the cost.
+  /// Connects and grants the lease. A key is attached to it so that renewals include the cost of
+  /// the permission check.
   ///
-  /// @param keys the keys whose first 50 are listed; they must exist
+  /// @param keys existing keys, of which the first 50 are listed
   public LatencyProbe(String endpoint, Access access, Keys keys) {
     NettyChannelBuilder builder = NettyChannelBuilder.forTarget(endpoint);
     access.prepare(builder);
@@ -95,9 +95,9 @@ public final class LatencyProbe implements AutoCloseable {
     }
   }
 
-  /// Sends lists and keep-alives alternately, and waits until each has a response or has timed out.
+  /// Alternates lists and keep-alives, then waits for each to complete or time out.
   ///
-  /// @param perSecond the rate of each of the two kinds
+  /// @param perSecond the rate of each request type
   public Result run(int perSecond, Duration time) throws InterruptedException {
     long intervalNanos = TimeUnit.SECONDS.toNanos(1) / perSecond;
     List<CompletableFuture<Double>> lists = new ArrayList<>();

@@ -8,17 +8,16 @@ import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/// The options that all loads have: the endpoints, the size of the load, and where to write the
-/// results.
+/// Base class for workload commands, with the common options for endpoints, concurrency and output.
 abstract class LoadCommand implements Callable<Integer> {
-  private static final int PUTS_PER_TXN = 100; // etcd takes no more than 128 by default
+  private static final int PUTS_PER_TXN = 100; // etcd's default limit is 128
 
   @Option(
       names = "--endpoints",
       split = ",",
       defaultValue = "127.0.0.1:2379",
       description =
-          "host:port of the members, which the connections use in turn (${DEFAULT-VALUE})")
+          "host:port of the members, assigned to connections round-robin (${DEFAULT-VALUE})")
   private List<String> endpoints = List.of();
 
   @Option(
@@ -30,7 +29,7 @@ abstract class LoadCommand implements Callable<Integer> {
   @Option(
       names = "--in-flight",
       defaultValue = "1",
-      description = "operations in progress on each connection (${DEFAULT-VALUE})")
+      description = "in-flight operations per connection (${DEFAULT-VALUE})")
   private int inFlight;
 
   @Option(
@@ -43,8 +42,8 @@ abstract class LoadCommand implements Callable<Integer> {
       names = "--rate",
       defaultValue = "0",
       description =
-          "fixed rate in operations per second; latencies count from the scheduled time."
-              + " With 0, the next operation begins when the last one has ended (${DEFAULT-VALUE})")
+          "fixed rate in operations per second; latency is measured from the scheduled time."
+              + " 0 runs a closed loop (${DEFAULT-VALUE})")
   private double rate;
 
   @Option(
@@ -62,24 +61,25 @@ abstract class LoadCommand implements Callable<Integer> {
   @Option(
       names = "--pid",
       split = ",",
-      description =
-          "ids of server processes on this machine whose CPU time and memory are measured, too")
+      description = "PIDs of local server processes whose CPU time and memory to measure")
   private List<Long> servers = List.of();
 
   @Option(names = "--help", usageHelp = true, description = "print this help and exit")
-  @SuppressWarnings("UnusedVariable") // picocli reads it
+  @SuppressWarnings("UnusedVariable") // read by picocli
   private boolean help;
 
-  @Option(names = "--json", description = "write all figures, second by second, to this file")
+  @Option(
+      names = "--json",
+      description = "write all results, with a per-second timeline, to this file")
   private @Nullable Path json;
 
-  @Option(names = "--csv", description = "append one line of figures to this file")
+  @Option(names = "--csv", description = "append one line of results to this file")
   private @Nullable Path csv;
 
-  /// Prepares what the load needs, and returns the load.
+  /// Performs any setup and returns the workload.
   abstract Workload workload() throws IOException, InterruptedException;
 
-  /// The name of the load on the command line.
+  /// The workload's name on the command line.
   abstract String name();
 
   @Override

@@ -18,16 +18,16 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/// Puts a load on servers, and measures it. It runs on a few event loops, because it shares the
-/// machine with the servers. The calling thread only watches the time. Works only on Linux.
+/// Runs and measures a workload. Uses only a few event loops, because it shares the machine with
+/// the servers; the calling thread just keeps time. Linux only.
 public final class LoadGenerator implements AutoCloseable {
   private static final int LARGEST_ANSWER = Integer.MAX_VALUE;
-  private static final int WINDOW = 4 << 20; // bytes that a server may send ahead
+  private static final int WINDOW = 4 << 20; // HTTP/2 flow-control window, in bytes
   private static final long ENDING_SECONDS = 30;
 
   private final LoadPlan plan;
   private final Progress progress;
-  private final List<EventLoopGroup> loops = new ArrayList<>(); // of one thread each
+  private final List<EventLoopGroup> loops = new ArrayList<>(); // single-threaded
   private final List<Meter> meters = new ArrayList<>(); // one per loop
   private final List<Connection> connections = new ArrayList<>();
 
@@ -60,9 +60,9 @@ public final class LoadGenerator implements AutoCloseable {
         .build();
   }
 
-  /// Runs the load to its end.
+  /// Runs the workload to completion.
   ///
-  /// @throws IOException if operations do not end, or a process cannot be measured
+  /// @throws IOException if operations hang or a process cannot be measured
   public LoadResult run(Workload workload) throws IOException, InterruptedException {
     Running running = start(workload);
     List<LoadResult.Second> timeline = new ArrayList<>();
@@ -99,13 +99,13 @@ public final class LoadGenerator implements AutoCloseable {
             since(threadsBefore, serverThreads()));
     long unfinished = running.stop();
     if (unfinished > 0) {
-      throw new IOException(unfinished + " operations do not end");
+      throw new IOException(unfinished + " operations did not finish");
     }
     progress.done();
     return result;
   }
 
-  /// Starts the load. It runs until it is stopped, regardless of the durations in the plan.
+  /// Starts the workload. It runs until stopped, regardless of the durations in the plan.
   Running start(Workload workload) {
     CountDownLatch ended = new CountDownLatch(plan.slots());
     List<Slot> slots = slots(workload, ended);
@@ -116,11 +116,11 @@ public final class LoadGenerator implements AutoCloseable {
     return new Running(slots, ended);
   }
 
-  /// A load that has been started.
+  /// A running workload.
   record Running(List<Slot> slots, CountDownLatch ended) {
-    /// Stops the load, and waits for the operations in flight.
+    /// Stops the workload and waits for in-flight operations.
     ///
-    /// @return how many of them did not finish in time
+    /// @return the number of operations that did not finish in time
     long stop() throws InterruptedException {
       slots.forEach(Slot::stop);
       return ended.await(ENDING_SECONDS, TimeUnit.SECONDS) ? 0 : ended.getCount();
@@ -138,7 +138,7 @@ public final class LoadGenerator implements AutoCloseable {
     return slots;
   }
 
-  /// Waits until the time `nanos`, and then adds up what all event loops have counted.
+  /// Sleeps until `nanos`, then collects the stats of all event loops.
   Tally tallyAt(long nanos) throws IOException, InterruptedException {
     TimeUnit.NANOSECONDS.sleep(nanos - System.nanoTime());
     Tally sum = Tally.empty();
@@ -147,7 +147,7 @@ public final class LoadGenerator implements AutoCloseable {
       try {
         sum = sum.plus(loop.submit(meters.get(i)::take).get(ENDING_SECONDS, TimeUnit.SECONDS));
       } catch (ExecutionException | TimeoutException e) {
-        throw new IOException("an event loop does not answer", e);
+        throw new IOException("an event loop is unresponsive", e);
       }
     }
     return sum;

@@ -3,16 +3,15 @@ package io.kvorum.benchmarks.load;
 import java.time.Duration;
 import java.util.List;
 
-/// Describes the size of a load, and how to measure it.
+/// The concurrency, rate and duration of a benchmark run.
 ///
-/// @param endpoints the addresses `host:port`, which the connections use in turn
-/// @param inFlight how many operations are in progress on each connection
-/// @param loops the number of event loops, each with its own thread, that share the connections
-/// @param warmUp how long the load runs before the measurement
-/// @param measured how long to measure
-/// @param rate the fixed rate of all operations together per second, or 0 for as many as are
-///   answered
-/// @param servers the ids of processes whose CPU time and memory are measured, too; may be empty
+/// @param endpoints `host:port` addresses, assigned to connections round-robin
+/// @param inFlight the number of in-flight operations per connection
+/// @param loops the number of event loop threads that share the connections
+/// @param warmUp the warm-up time
+/// @param measured the measurement time
+/// @param rate the total operations per second, or 0 for a closed loop
+/// @param servers the PIDs of processes whose CPU time and memory to measure; can be empty
 public record LoadPlan(
     List<String> endpoints,
     Access access,
@@ -31,14 +30,14 @@ public record LoadPlan(
     }
     if (rate < 0 || measured.toSeconds() < 1 || warmUp.isNegative()) {
       throw new IllegalArgumentException(
-          "no rate below 0, no warm-up below 0 s, and at least 1 s to measure");
+          "rate and warm-up must not be negative, and the duration must be at least 1 s");
     }
     endpoints = List.copyOf(endpoints);
     servers = List.copyOf(servers);
   }
 
-  /// A load without a fixed rate, from one event loop: the next operation begins when the last one
-  /// has ended.
+  /// Creates a closed-loop plan on one event loop: each operation starts when the previous one
+  /// completes.
   public static LoadPlan closed(List<String> endpoints, int connections, int inFlight) {
     return new LoadPlan(
         endpoints,
@@ -76,7 +75,7 @@ public record LoadPlan(
     return connections * inFlight;
   }
 
-  /// The time in nanoseconds between two operations of the same slot, or 0 without a fixed rate.
+  /// The interval between operations of one slot in nanoseconds, or 0 for a closed loop.
   long slotIntervalNanos() {
     return rate == 0 ? 0 : Math.max(1, Math.round(slots() / rate * 1e9));
   }

@@ -17,10 +17,10 @@ import java.util.Locale;
 import java.util.Map;
 import org.HdrHistogram.Histogram;
 
-/// Writes the figures of a load as text, as JSON, and as a line of a CSV file.
+/// Writes the results of a run as text, JSON or a CSV row.
 final class LoadReport {
   private static final double[] PERCENTILES = {50, 90, 99, 99.9};
-  private static final double BUSY = 0.01; // in cores; threads that use less are not listed
+  private static final double BUSY = 0.01; // threads below this utilization are not listed
 
   private final String name;
   private final LoadResult result;
@@ -30,7 +30,7 @@ final class LoadReport {
     this.result = result;
   }
 
-  /// All figures by name. Times are in milliseconds unless the name says otherwise.
+  /// Returns all metrics by name. Times are in milliseconds unless the name says otherwise.
   private Map<String, Object> figures() {
     Map<String, Object> figures = new LinkedHashMap<>();
     figures.put("load", name);
@@ -80,15 +80,15 @@ final class LoadReport {
         .latencies()
         .forEach((kind, latencies) -> say(out, "  %-11s %s", kind, describe(latencies)));
     if (result.total().operations() == 0) {
-      return; // without operations there are no averages
+      return; // averages are undefined
     }
-    say(out, "  loader      %.1f us of CPU per operation", result.loaderMicrosPerOperation());
+    say(out, "  client      %.1f us of CPU per operation", result.loaderMicrosPerOperation());
     if (result.plan().servers().isEmpty()) {
       return;
     }
     say(
         out,
-        "  servers     %.1f us of CPU per operation, resident %d MiB, %d at the most",
+        "  servers     %.1f us of CPU per operation, resident %d MiB, peak %d MiB",
         result.serverMicrosPerOperation(),
         result.servers().residentBytes() >> 20,
         result.servers().peakBytes() >> 20);
@@ -107,7 +107,7 @@ final class LoadReport {
     }
     return String.format(
         Locale.ROOT,
-        "%s, at most %.3f ms (%,d)",
+        "%s, max %.3f ms (%,d)",
         String.join(", ", parts),
         latencies.getMaxValue() / 1e6,
         latencies.getTotalCount());
@@ -173,7 +173,7 @@ final class LoadReport {
     }
   }
 
-  /// Appends one line of figures. A new file begins with a line of their names.
+  /// Appends one row, preceded by a header row if the file is new.
   void appendCsv(Path file) throws IOException {
     List<String> lines = new ArrayList<>();
     if (Files.notExists(file)) {

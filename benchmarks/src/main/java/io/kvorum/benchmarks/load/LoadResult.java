@@ -4,14 +4,14 @@ import java.util.List;
 import java.util.Map;
 import org.HdrHistogram.Histogram;
 
-/// The results of a load.
+/// The results of a run.
 ///
-/// @param seconds how long was measured
-/// @param total everything that was counted in this time
-/// @param timeline the results of each second since the first request, including the warm-up
-/// @param loader the CPU time of this process during the measurement, and its memory
-/// @param servers the same for all server processes together; zeros if none was named
-/// @param serverThreads the CPU seconds of all server processes by name of thread
+/// @param seconds the measurement time
+/// @param total the stats for that period
+/// @param timeline per-second results since the first request, including the warm-up
+/// @param loader this process's CPU time during the measurement, and its memory
+/// @param servers the same, summed over all server processes; zero if none were specified
+/// @param serverThreads the servers' CPU seconds by thread name
 public record LoadResult(
     LoadPlan plan,
     double seconds,
@@ -21,7 +21,7 @@ public record LoadResult(
     ProcessCost servers,
     Map<String, Double> serverThreads) {
 
-  /// One second of a load. Latencies are in nanoseconds.
+  /// The results of one second. Latencies are in nanoseconds.
   public record Second(long operations, long p50, long p99, long max) {
     static Second of(Tally tally) {
       Histogram all = tally.all();
@@ -41,7 +41,7 @@ public record LoadResult(
     return total.units() / seconds;
   }
 
-  /// The CPU time of the server processes per operation, or NaN if there were no operations.
+  /// Server CPU time per operation, or NaN if there were no operations.
   public double serverMicrosPerOperation() {
     return servers.cpuSeconds() * 1e6 / total.operations();
   }
@@ -50,7 +50,7 @@ public record LoadResult(
     return loader.cpuSeconds() * 1e6 / total.operations();
   }
 
-  /// The latency that this percentage of the operations does not exceed.
+  /// The latency at the given percentile.
   public double millisAt(double percentile) {
     return total.all().getValueAtPercentile(percentile) / 1e6;
   }

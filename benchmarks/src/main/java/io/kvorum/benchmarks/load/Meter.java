@@ -5,7 +5,7 @@ import java.util.HashMap;
 import java.util.Map;
 import org.HdrHistogram.Histogram;
 
-/// Counts the operations of one event loop. Used only on that event loop.
+/// Records the operations of one event loop. Confined to that event loop.
 final class Meter {
   private Map<String, Histogram> latencies = new HashMap<>();
   private Map<String, Long> failures = new HashMap<>();
@@ -25,7 +25,7 @@ final class Meter {
     failures.merge(status.getCode().name(), 1L, Long::sum);
   }
 
-  /// Returns what was counted since the last call.
+  /// Returns the stats since the last call and resets them.
   Tally take() {
     Tally taken = new Tally(latencies, units, failures);
     latencies = new HashMap<>();

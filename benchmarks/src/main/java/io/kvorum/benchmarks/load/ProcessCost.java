@@ -10,14 +10,14 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
-/// The CPU time and memory of a process, as Linux reports them.
+/// The CPU time and memory usage of a process, as reported by Linux.
 ///
-/// @param cpuSeconds since the start of the process
-/// @param residentBytes the current resident memory
-/// @param peakBytes the highest resident memory since the last [#resetPeak], or since the start
+/// @param cpuSeconds CPU time since the process started
+/// @param residentBytes the current RSS
+/// @param peakBytes the peak RSS since the last [#resetPeak] or process start
 public record ProcessCost(double cpuSeconds, long residentBytes, long peakBytes) {
   private static final double TICKS_PER_SECOND = 100; // USER_HZ, which is 100 on all common systems
-  private static final int USER_TICKS = 11; // fields of `stat` after the program's name
+  private static final int USER_TICKS = 11; // index in `stat`, after the command name
   private static final int SYSTEM_TICKS = 12;
 
   public static ProcessCost of(long pid) throws IOException {
@@ -28,7 +28,8 @@ public record ProcessCost(double cpuSeconds, long residentBytes, long peakBytes)
         bytes(facts, "VmHWM:"));
   }
 
-  /// The CPU seconds by name of thread. Threads whose names differ only in a number are added up.
+  /// Returns CPU seconds by thread name, summing threads whose names differ only in a numeric
+  /// suffix.
   public static Map<String, Double> threads(long pid) throws IOException {
     List<Path> threads;
     try (Stream<Path> tasks = Files.list(Path.of("/proc", Long.toString(pid), "task"))) {
@@ -41,7 +42,7 @@ public record ProcessCost(double cpuSeconds, long residentBytes, long peakBytes)
         String name = stat.substring(stat.indexOf('(') + 1, stat.lastIndexOf(')'));
         seconds.merge(name.replaceAll("[-#]?\\d+$", ""), cpuSeconds(stat), Double::sum);
       } catch (NoSuchFileException e) {
-        // The thread has just ended.
+        // The thread just exited.
       }
     }
     return seconds;
@@ -53,12 +54,12 @@ public record ProcessCost(double cpuSeconds, long residentBytes, long peakBytes)
         / TICKS_PER_SECOND;
   }
 
-  /// Returns the same without the CPU time that was used before.
+  /// Returns a copy with the earlier CPU time subtracted.
   public ProcessCost since(double cpuSecondsBefore) {
     return new ProcessCost(cpuSeconds - cpuSecondsBefore, residentBytes, peakBytes);
   }
 
-  /// The sum for two processes.
+  /// Returns the combined usage of two processes.
   public ProcessCost plus(ProcessCost other) {
     return new ProcessCost(
         cpuSeconds + other.cpuSeconds,
@@ -75,12 +76,12 @@ public record ProcessCost(double cpuSeconds, long residentBytes, long peakBytes)
     throw new IOException("no " + name + " in " + facts);
   }
 
-  /// Makes the current resident memory the new peak.
+  /// Resets the peak to the current RSS.
   public static void resetPeak(long pid) throws IOException {
     Files.writeString(Path.of("/proc", Long.toString(pid), "clear_refs"), "5");
   }
 
-  /// The sum for several processes.
+  /// Returns the combined usage of several processes.
   public static ProcessCost of(List<Long> pids) {
     ProcessCost all = new ProcessCost(0, 0, 0);
     for (long pid : pids) {

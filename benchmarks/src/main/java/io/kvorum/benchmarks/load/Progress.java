@@ -4,8 +4,7 @@ import java.io.Console;
 import java.io.PrintStream;
 import java.util.Locale;
 
-/// Shows the progress of a load in one line, which is updated every second. Prints nothing if the
-/// output is not a terminal.
+/// A one-line progress bar, updated every second. Prints nothing unless the output is a terminal.
 public final class Progress {
   private static final int WIDTH = 30;
 
@@ -21,7 +20,8 @@ public final class Progress {
     return new Progress(System.err, false);
   }
 
-  @SuppressWarnings("SystemConsoleNull") // NullAway knows it as it was: null without a terminal
+  @SuppressWarnings(
+      "SystemConsoleNull") // NullAway assumes the old contract: null without a terminal
   public static Progress onTerminal() {
     Console console = System.console();
     return new Progress(System.err, console != null && console.isTerminal());

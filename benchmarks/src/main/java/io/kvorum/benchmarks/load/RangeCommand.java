@@ -25,10 +25,10 @@ final class RangeCommand extends LoadCommand {
   @Option(
       names = "--size",
       defaultValue = "500",
-      description = "keys per answer, except with KEY (${DEFAULT-VALUE})")
+      description = "keys per response, except with KEY (${DEFAULT-VALUE})")
   private int size;
 
-  @Option(names = "--serializable", description = "make serializable reads")
+  @Option(names = "--serializable", description = "use serializable reads")
   private boolean serializable;
 
   @Option(names = "--fill", description = "write all keys first")

@@ -10,10 +10,10 @@ import io.kvorum.proto.etcd.RangeResponse;
 import io.kvorum.proto.etcd.RangeStreamResponse;
 import java.util.SplittableRandom;
 
-/// Reads keys that already exist.
+/// Reads existing keys.
 ///
-/// @param size the number of keys per answer; 1 for [Shape#KEY]
-/// @param serializable whether to make serializable reads
+/// @param size the number of keys per response; 1 for [Shape#KEY]
+/// @param serializable whether to use serializable reads
 public record RangeLoad(Keys keys, Shape shape, int size, boolean serializable)
     implements Workload {
   private static final MethodDescriptor<RangeRequest, byte[]> RANGE =
@@ -21,14 +21,13 @@ public record RangeLoad(Keys keys, Shape shape, int size, boolean serializable)
   private static final MethodDescriptor<RangeRequest, byte[]> STREAM =
       RawAnswers.of(KVGrpc.getRangeStreamMethod());
 
-  /// What each read asks for.
+  /// The access pattern.
   public enum Shape {
-    /// A single key by its name.
+    /// A point lookup.
     KEY,
-    /// A range with a fixed number of keys, which begins at a random one.
+    /// A fixed-size range that starts at a random key.
     SPAN,
-    /// All keys page by page at one revision. Each answer also contains the number of the remaining
-    /// keys.
+    /// A paginated scan of all keys at one revision. Each response also counts the remaining keys.
     PAGE,
     /// The same range as [#SPAN], read as a stream.
     STREAM
@@ -37,7 +36,7 @@ public record RangeLoad(Keys keys, Shape shape, int size, boolean serializable)
   public RangeLoad {
     if (size < 1 || size > keys.count()) {
       throw new IllegalArgumentException(
-          "a range of %d is not among %d keys".formatted(size, keys.count()));
+          "range size %d must be between 1 and the key count %d".formatted(size, keys.count()));
     }
   }
 
@@ -75,7 +74,7 @@ public record RangeLoad(Keys keys, Shape shape, int size, boolean serializable)
     if (found == size) {
       done.succeeded("range", found);
     } else {
-      done.failed(Status.NOT_FOUND); // the keys were not written before, or the answer is wrong
+      done.failed(Status.NOT_FOUND); // the keys were not preloaded, or the response is wrong
     }
   }
 
@@ -110,11 +109,11 @@ public record RangeLoad(Keys keys, Shape shape, int size, boolean serializable)
         });
   }
 
-  /// Reads page by page up to the last key, and then begins again with a new revision.
+  /// Pages through to the last key, then starts over at a new revision.
   private final class Pages implements Caller {
     private final Connection connection;
     private long next;
-    private long revision; // 0 means the newest
+    private long revision; // 0 means the current revision
 
     Pages(Connection connection, long first) {
       this.connection = connection;

@@ -9,10 +9,11 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 
-/// Handles answers as bytes. The load generator needs only one or two numbers of most answers.
-/// Building messages with thousands of keys would cost more than the server needs to create them.
+/// Reads fields directly from serialized responses. The load generator usually needs only one or
+/// two numbers, and fully parsing thousands of keys would cost more than the server spends
+/// producing them.
 final class RawAnswers {
-  private static final int HEADER = 1; // the field of the header in every answer
+  private static final int HEADER = 1; // field number of the header in every response
   private static final int HEADER_REVISION = 3;
 
   private static final Marshaller<byte[]> BYTES =
@@ -49,25 +50,25 @@ final class RawAnswers {
 
   private RawAnswers() {}
 
-  /// Returns the method, with answers as bytes.
+  /// Returns a descriptor that yields responses as raw bytes.
   static <Q> MethodDescriptor<Q, byte[]> of(MethodDescriptor<Q, ?> method) {
     return method.toBuilder(method.getRequestMarshaller(), BYTES).build();
   }
 
-  /// Returns the method, with responses that are received in full but never copied to the heap.
+  /// Returns a descriptor whose responses are received in full but never copied to the heap.
   static <Q> MethodDescriptor<Q, byte[]> discarded(MethodDescriptor<Q, ?> method) {
     return method.toBuilder(method.getRequestMarshaller(), DISCARD).build();
   }
 
-  /// The revision in the header of an answer, or 0 if there is none.
+  /// Returns the revision in the response header, or 0 if it is missing.
   static long revision(byte[] answer) {
     return number(answer, HEADER, HEADER_REVISION);
   }
 
-  /// Returns a number or a boolean of an answer, or 0 if it is missing.
+  /// Returns an integer or boolean field, or 0 if it is missing.
   ///
-  /// @param path the fields from the outermost message inwards; of a repeated field, the first
-  ///   element counts
+  /// @param path field numbers from the outermost message inward; a repeated field resolves to its
+  ///   first element
   static long number(byte[] answer, int... path) {
     try {
       CodedInputStream in = CodedInputStream.newInstance(answer);
@@ -83,9 +84,9 @@ final class RawAnswers {
     }
   }
 
-  /// Counts how often a field occurs in all messages that contain it.
+  /// Counts the occurrences of a field across all enclosing messages.
   ///
-  /// @param path the fields from the outermost message inwards
+  /// @param path field numbers from the outermost message inward
   static int count(byte[] answer, int... path) {
     try {
       return count(CodedInputStream.newInstance(answer), path, 0);
@@ -110,7 +111,7 @@ final class RawAnswers {
     return count;
   }
 
-  /// Moves to the next occurrence of a field, after its tag.
+  /// Advances past the tag of the field's next occurrence.
   private static boolean find(CodedInputStream in, int field) throws IOException {
     for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
       if (WireFormat.getTagFieldNumber(tag) == field) {

@@ -4,23 +4,23 @@ import io.grpc.Status;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
-/// Keeps one operation in progress. The next one begins when the last one has ended or, at a fixed
-/// rate, at its scheduled time. Latencies count from the scheduled time. So if a server pauses, the
-/// pause is included in the latency of every operation that had to wait (no coordinated omission).
-/// Used on the event loop of its connection; any thread may stop it.
+/// Keeps one operation in flight. The next one starts when the previous one completes or, at a
+/// fixed rate, at its scheduled time. Latency is measured from the scheduled time, which avoids
+/// coordinated omission: a server stall counts against every operation it delays. Confined to its
+/// connection's event loop, but can be stopped from any thread.
 final class Slot implements Completion {
   private static final long AFTER_FAILURE_MILLIS = 10;
 
   private final Connection connection;
   private final Caller caller;
-  private final long intervalNanos; // 0 without a fixed rate
+  private final long intervalNanos; // 0 for a closed loop
   private final CountDownLatch ended;
   private long begunNanos;
   private volatile boolean stopped;
 
   /// Creates a slot.
   ///
-  /// @param ended counted down when the last operation has ended after [#stop]
+  /// @param ended counted down when the last operation completes after [#stop]
   Slot(Connection connection, Caller caller, long intervalNanos, CountDownLatch ended) {
     this.connection = connection;
     this.caller = caller;
@@ -30,7 +30,7 @@ final class Slot implements Completion {
 
   /// Starts the slot.
   ///
-  /// @param delayNanos distributes the slots evenly over an interval
+  /// @param delayNanos an offset that staggers the slots evenly across the interval
   void start(long delayNanos) {
     begunNanos = System.nanoTime() + delayNanos - intervalNanos;
     connection.loop().execute(this::next);

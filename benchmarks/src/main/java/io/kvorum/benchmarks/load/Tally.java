@@ -4,18 +4,18 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.HdrHistogram.Histogram;
 
-/// Everything that was counted during some time.
+/// Operation statistics for one interval.
 ///
-/// @param latencies in nanoseconds, by kind of operation
+/// @param latencies in nanoseconds, by operation type
 /// @param units see [Completion#succeeded]
-/// @param failures the number of failures by status code
+/// @param failures failure counts by status code
 public record Tally(Map<String, Histogram> latencies, long units, Map<String, Long> failures) {
 
   public static Tally empty() {
     return new Tally(Map.of(), 0, Map.of());
   }
 
-  /// The sum of two tallies.
+  /// Returns the sum of these stats and `other`.
   public Tally plus(Tally other) {
     Map<String, Histogram> sum = new TreeMap<>();
     latencies.forEach((kind, histogram) -> sum.put(kind, histogram.copy()));
@@ -38,7 +38,7 @@ public record Tally(Map<String, Histogram> latencies, long units, Map<String, Lo
     return failures.values().stream().mapToLong(Long::longValue).sum();
   }
 
-  /// The latencies of all kinds of operations together.
+  /// Returns the latencies of all operation types combined.
   public Histogram all() {
     Histogram all = new Histogram(3);
     latencies.values().forEach(all::add);

@@ -14,7 +14,7 @@ final class TxnMixedCommand extends LoadCommand {
   @Option(
       names = "--read-share",
       defaultValue = "0.5",
-      description = "share of transactions that read, from 0 to 1 (${DEFAULT-VALUE})")
+      description = "fraction of transactions that read, from 0 to 1 (${DEFAULT-VALUE})")
   private double readShare;
 
   @Override

@@ -10,16 +10,16 @@ import io.kvorum.proto.etcd.RequestOp;
 import io.kvorum.proto.etcd.TxnRequest;
 import java.util.SplittableRandom;
 
-/// Sends transactions that check whether a key exists, and then read it or write it.
+/// Sends transactions that check whether a key exists and then read or write it.
 ///
-/// @param readShare the share of transactions that read, from 0 to 1
+/// @param readShare the fraction of transactions that read, from 0 to 1
 public record TxnMixedLoad(Keys keys, Values values, double readShare) implements Workload {
   private static final MethodDescriptor<TxnRequest, byte[]> TXN =
       RawAnswers.of(KVGrpc.getTxnMethod());
 
   public TxnMixedLoad {
     if (!(readShare >= 0 && readShare <= 1)) {
-      throw new IllegalArgumentException("a share is between 0 and 1, not " + readShare);
+      throw new IllegalArgumentException("read share must be between 0 and 1: " + readShare);
     }
   }
 

@@ -7,8 +7,8 @@ import io.kvorum.proto.etcd.RequestOp;
 import io.kvorum.proto.etcd.TxnRequest;
 import java.util.SplittableRandom;
 
-/// Writes several keys in one transaction without a condition. They are successive keys that begin
-/// at a random one, because a transaction must not write a key twice.
+/// Writes several keys in one unconditional transaction. The keys are consecutive from a random
+/// start, because a transaction must not write a key twice.
 public record TxnPutLoad(Keys keys, Values values, int puts) implements Workload {
   private static final MethodDescriptor<TxnRequest, byte[]> TXN =
       RawAnswers.of(KVGrpc.getTxnMethod());
@@ -16,7 +16,7 @@ public record TxnPutLoad(Keys keys, Values values, int puts) implements Workload
   public TxnPutLoad {
     if (puts < 1 || puts > keys.count()) {
       throw new IllegalArgumentException(
-          "%d puts of different keys are not among %d keys".formatted(puts, keys.count()));
+          "put count %d must be between 1 and the key count %d".formatted(puts, keys.count()));
     }
   }
 

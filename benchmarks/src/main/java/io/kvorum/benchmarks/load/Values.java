@@ -4,8 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import java.util.SplittableRandom;
 
-/// Random values of one size that cannot be compressed. They are slices of one block, so creating
-/// them copies nothing.
+/// Generates random, incompressible values of a fixed size as zero-copy slices of one block.
 public final class Values {
   private static final int STARTS = 1 << 20;
 

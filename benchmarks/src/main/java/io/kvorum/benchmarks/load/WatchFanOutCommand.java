@@ -7,7 +7,7 @@ import picocli.CommandLine.Option;
 @Command(
     name = "watch-fan-out",
     description = {
-      "Writes a key with many watchers. An operation ends when all watchers have its event.",
+      "Writes a key with many watchers. An operation completes when all of them receive the event.",
       "Each operation in flight has its own key and watchers."
     },
     sortOptions = false)

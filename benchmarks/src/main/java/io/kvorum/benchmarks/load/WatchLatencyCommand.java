@@ -6,7 +6,7 @@ import picocli.CommandLine.Mixin;
 @Command(
     name = "watch-latency",
     description =
-        "Writes keys with one watcher each, and measures the time until the answer and the event"
+        "Writes keys with one watcher each, and measures the time until the response and the event"
             + " have arrived. Use it with --rate.",
     sortOptions = false)
 final class WatchLatencyCommand extends LoadCommand {

@@ -2,12 +2,11 @@ package io.kvorum.benchmarks.load;
 
 import java.util.SplittableRandom;
 
-/// The operations of a load.
+/// Defines the operations that a benchmark run performs.
 @FunctionalInterface
 public interface Workload {
-  /// Creates a caller for one slot of a connection.
+  /// Creates a worker for one slot of a connection.
   ///
-  /// @param index the number of the caller in this load, counted from 0, so that each can have its
-  ///   own keys
+  /// @param index the worker's zero-based index, which lets each worker use its own keys
   Caller caller(Connection connection, int index, SplittableRandom random);
 }

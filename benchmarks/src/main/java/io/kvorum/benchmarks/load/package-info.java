@@ -1,5 +1,5 @@
-/// The load generator `./kvorum bench`. It sends requests to any server with the etcd v3 API, and
-/// measures latencies, throughput, and the cost for both sides.
+/// The load generator behind `./kvorum bench`. It works with any etcd v3 server and measures
+/// latency, throughput, and client and server resource usage.
 @NullMarked
 package io.kvorum.benchmarks.load;
 

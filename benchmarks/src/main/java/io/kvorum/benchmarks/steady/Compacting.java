@@ -12,8 +12,8 @@ import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 
-/// Compares the p99 latency of puts at half load while a million old versions are compacted with
-/// the p99 latency just before.
+/// Compares p99 put latency at half load before and during the compaction of a million old
+/// versions.
 final class Compacting {
   private static final int ROUNDS = 3;
   private static final int OLD_VERSIONS = 1_000_000;
@@ -50,7 +50,7 @@ final class Compacting {
     long run() throws IOException;
   }
 
-  /// Runs puts, and starts the task in the middle of the measurement.
+  /// Runs puts and starts the task partway through the measurement.
   private static Window puts(LoneMember lone, Task task) throws IOException, InterruptedException {
     CompletableFuture<LoadResult> running =
         CompletableFuture.supplyAsync(

@@ -2,14 +2,15 @@ package io.kvorum.benchmarks.steady;
 
 import java.util.Locale;
 
-/// A measured value with its limit.
+/// A measured value and its limit.
 ///
 /// @param what a description of the value
-/// @param details the figures from which it was computed
+/// @param details the raw numbers it was computed from
 /// @param value the result, which must not exceed `bar`
-/// @param unit the unit of both, as it follows a number
+/// @param unit the unit suffix for both
 record Finding(String what, String details, double value, double bar, String unit) {
-  static final String HEADING = "| what | figures | result | bar | |\n|---|---|---|---|---|";
+  static final String HEADING =
+      "| measurement | details | result | limit | |\n|---|---|---|---|---|";
 
   String row() {
     return String.format(

@@ -15,8 +15,8 @@ import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 
-/// Compares puts per second without watchers with puts per second while watchers read 500,000 old
-/// revisions, one watcher after the other.
+/// Compares put throughput with and without a series of unsynced watchers that each replay 500,000
+/// revisions.
 final class LateWatching {
   private static final int ROUNDS = 3;
   private static final int BEHIND = 500_000;
@@ -35,7 +35,7 @@ final class LateWatching {
 
   /// Measures at one rate.
   ///
-  /// @param rate the number of puts per second, or 0 for as many as are answered
+  /// @param rate puts per second, or 0 for a closed loop
   private static Finding measure(LoneMember lone, long from, double rate, String how)
       throws IOException, InterruptedException {
     List<Double> rates = new ArrayList<>();

@@ -20,8 +20,8 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Executor;
 
-/// A new Kvorum with one member, which has been warmed up with puts. It measures loads while the
-/// member has nothing else to do. Used by one thread.
+/// A fresh single-member Kvorum cluster, warmed up with puts and otherwise idle, to run workloads
+/// against. Not thread-safe.
 final class LoneMember implements AutoCloseable {
   static final Keys FEW = Keys.of(10_000);
   static final Values VALUES = new Values(256);
@@ -49,8 +49,7 @@ final class LoneMember implements AutoCloseable {
     return cluster.member(0);
   }
 
-  /// Half of the puts per second that the member can do with 16 connections and 16 operations in
-  /// progress on each.
+  /// Half of the member's peak put throughput with 16 connections and 16 in-flight operations each.
   double halfLoad() {
     return halfLoad;
   }
@@ -59,7 +58,7 @@ final class LoneMember implements AutoCloseable {
     return Chores.revision(member());
   }
 
-  /// Writes the keys in turn until `puts` values are written.
+  /// Cycles through the keys until `puts` values are written.
   void fill(Keys keys, int puts) throws IOException, InterruptedException {
     fill(keys, puts, PUTS_PER_TXN);
   }

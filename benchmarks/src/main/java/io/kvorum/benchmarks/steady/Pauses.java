@@ -12,14 +12,14 @@ import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/// Runs puts at half load for five minutes. Measures the longest latency, counted from the
-/// scheduled time of the put, and the longest pause of the JVM, which its log contains.
+/// Runs puts at half load for five minutes. Reports the maximum latency, measured from each put's
+/// scheduled time, and the longest pause in the JVM's safepoint log.
 final class Pauses {
   private static final Duration SETTLING = Duration.ofSeconds(5);
   private static final Duration MEASURED = Duration.ofMinutes(5);
   private static final double BAR_MILLIS = 50;
 
-  /// Finds the duration in a line that `-Xlog:safepoint` writes.
+  /// Matches the duration in a `-Xlog:safepoint` line.
   private static final Pattern NANOS = Pattern.compile("Total: +(\\d+) ns");
 
   private Pauses() {}
@@ -32,11 +32,11 @@ final class Pauses {
             lone.halfLoad(), new PutLoad(LoneMember.FEW, LoneMember.VALUES), SETTLING, MEASURED);
     List<Double> pauses = pauses(log).stream().skip(before).sorted().toList();
     if (pauses.isEmpty()) {
-      throw new IOException("the JVM has logged no pause in " + log);
+      throw new IOException("no JVM pauses found in " + log);
     }
     return List.of(
         new Finding(
-            "longest put of five minutes at half load",
+            "max put latency over five minutes at half load",
             String.format(
                 Locale.ROOT,
                 "%,.0f puts per s, p50 %.2f, p99 %.2f, p99.9 %.2f, p99.99 %.2f ms",
@@ -49,10 +49,10 @@ final class Pauses {
             BAR_MILLIS,
             " ms"),
         new Finding(
-            "longest pause of the JVM during this time",
+            "max JVM pause in the same period",
             String.format(
                 Locale.ROOT,
-                "%,d pauses, median %.2f ms, together %.1f s",
+                "%,d pauses, median %.2f ms, total %.1f s",
                 pauses.size(),
                 Median.of(pauses),
                 pauses.stream().mapToDouble(Double::doubleValue).sum() / 1e3),

@@ -16,8 +16,8 @@ import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/// Compares a store with ten million keys with one of a million: the CPU time of a put and of a get
-/// of a random key, and the heap.
+/// Compares stores of one million and ten million keys by heap usage and by the CPU time of random
+/// puts and gets.
 final class Sizes {
   private static final Keys MILLION = Keys.of(1_000_000);
   private static final Keys TEN_MILLION = Keys.of(10_000_000);
@@ -26,7 +26,7 @@ final class Sizes {
   private static final double CPU_BAR = 1.5;
   private static final double HEAP_BAR = 1.1;
 
-  /// Finds the size of a generation of the heap in the output of `jcmd GC.heap_info`.
+  /// Matches the usage of a heap generation in the output of `jcmd GC.heap_info`.
   private static final Pattern USED = Pattern.compile("(?:DefNew|Tenured) .*used (\\d+)K");
 
   private Sizes() {}
@@ -58,11 +58,11 @@ final class Sizes {
         "×");
   }
 
-  /// The figures for one number of keys.
+  /// The results for one key count.
   ///
-  /// @param put the CPU time of a put in microseconds
-  /// @param get the CPU time of a get in microseconds
-  /// @param heap in MiB
+  /// @param put CPU time per put, in microseconds
+  /// @param get CPU time per get, in microseconds
+  /// @param heap heap usage in MiB
   private record At(double put, double get, double heap) {}
 
   private static At at(LoneMember lone, Keys keys) throws IOException, InterruptedException {
@@ -83,7 +83,7 @@ final class Sizes {
     Matcher used = USED.matcher(jcmd(pid, "GC.heap_info"));
     long kibibytes = used.results().mapToLong(found -> Long.parseLong(found.group(1))).sum();
     if (kibibytes == 0) {
-      throw new IOException("the JVM does not tell its heap");
+      throw new IOException("jcmd reported no heap usage");
     }
     return kibibytes / 1024.0;
   }

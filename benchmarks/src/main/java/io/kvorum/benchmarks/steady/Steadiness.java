@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/// Runs some or all of these measurements, and replaces the previous results.
+/// Runs the selected measurements of this package and overwrites the previous results.
 public final class Steadiness {
   private static final Map<String, Measurement> ALL =
       new TreeMap<>(
@@ -28,18 +28,17 @@ public final class Steadiness {
     List<Finding> of(LoneMember lone) throws IOException, InterruptedException;
   }
 
-  /// Runs the measurements. Prints every result at once, and writes all of them to the results
-  /// file.
+  /// Runs the measurements, printing results as they arrive and writing them to the results file.
   ///
-  /// @param names the names of the measurements; without names, all of them run
+  /// @param names the measurements to run; all of them if empty
   public static void main(String[] names) throws IOException, InterruptedException {
     List<String> wanted = names.length == 0 ? List.copyOf(ALL.keySet()) : List.of(names);
     if (!ALL.keySet().containsAll(wanted)) {
-      System.err.println("there are " + ALL.keySet() + ", not all of " + wanted);
+      System.err.println("available measurements: " + ALL.keySet() + "; requested: " + wanted);
       System.exit(2);
     }
     List<String> lines = new ArrayList<>();
-    lines.add("# Steadiness of one member");
+    lines.add("# Single-member performance stability");
     lines.add("");
     lines.add("`benchmarks/run steadiness " + String.join(" ", wanted) + "`  ");
     lines.add(

@@ -1,6 +1,5 @@
-/// Measures whether other work of a member disturbs its clients, and whether costs grow with the
-/// size of the store: compaction, watchers that are far behind, pauses of the JVM, and the number
-/// of keys.
+/// Measures how background work affects client latency and how costs scale with store size. Covers
+/// compaction, unsynced watchers, JVM pauses and key count.
 @NullMarked
 package io.kvorum.benchmarks.steady;
 

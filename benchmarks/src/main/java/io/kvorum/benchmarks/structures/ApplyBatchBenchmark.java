@@ -30,16 +30,16 @@ import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.TearDown;
 import org.openjdk.jmh.annotations.Warmup;
 
-/// Measures the applier per command, from committed entries to the atomic write of each batch. The
-/// commands change 10,000 existing keys. The thread `apply` gets 512 entries at a time, so that
-/// waking it costs almost nothing, and divides them into batches of `batch`.
+/// Measures the applier's cost per command, from committed entry to atomic batch write. The
+/// commands update 10,000 existing keys. The `apply` thread receives 512 entries at a time, which
+/// amortizes its wake-up, and splits them into batches of `batch`.
 @BenchmarkMode(Mode.AverageTime)
 @OutputTimeUnit(TimeUnit.MICROSECONDS)
 @Warmup(iterations = 3, time = 2)
 @Measurement(iterations = 5, time = 2)
 @Fork(1)
 @State(Scope.Thread)
-@SuppressWarnings("NullAway.Init") // JMH calls the set-up before anything else
+@SuppressWarnings("NullAway.Init") // initialized by JMH's setup method
 public class ApplyBatchBenchmark {
   private static final int KEYS = 10_000;
   private static final int ENTRIES = 512;
@@ -72,8 +72,8 @@ public class ApplyBatchBenchmark {
     return CommandCodec.encode(Requester.NOBODY, command, new ProposalId(LEADER, 1L + puts.size()));
   }
 
-  /// Builds a transaction whose condition always holds for an existing key, so that the same
-  /// command can be applied again and again.
+  /// Builds a transaction whose compare always succeeds for an existing key, so that it can be
+  /// applied repeatedly.
   private static TxnRequest ifPresent(PutRequest put) {
     Compare guard =
         Compare.newBuilder()
@@ -116,7 +116,7 @@ public class ApplyBatchBenchmark {
     boolean hasAll = store.head() == 1 + applier.applied() && store.liveKeys() == KEYS;
     scratch.close();
     if (!hasAll) {
-      throw new IllegalStateException("not every command has made a revision");
+      throw new IllegalStateException("not every command created a revision");
     }
   }
 }

@@ -21,9 +21,9 @@ import org.openjdk.jmh.annotations.Scope;
 import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.Warmup;
 
-/// Measures the leader's deadlines of 1,000,000 leases: leases that are renewed three times per
-/// TTL, and leases that expire and are granted again. The simulated clock advances by 20
-/// microseconds for each lease.
+/// Measures the leader's deadline tracking for 1,000,000 leases, which are either renewed three
+/// times per TTL or left to expire and granted again. The simulated clock advances 20 microseconds
+/// per lease.
 @BenchmarkMode(Mode.AverageTime)
 @OutputTimeUnit(TimeUnit.NANOSECONDS)
 @Warmup(iterations = 3, time = 2)
@@ -44,8 +44,7 @@ public class LeaseDeadlinesBenchmark {
         new LeaseId(1L + IDS[position]), ttlSeconds, new LeaseGeneration(grantIndex));
   }
 
-  /// Creates deadlines of leases that were granted one after the other in the first round of the
-  /// clock.
+  /// Creates deadlines for leases granted sequentially during the first round of the clock.
   private static LeaseDeadlines granted(long ttlSeconds) {
     LeaseLimits limits = LeaseLimits.of(Duration.ofSeconds(1), Duration.ofSeconds(7));
     LeaseDeadlines deadlines = LeaseDeadlines.promoted(new Leases(), limits, 0);
@@ -88,8 +87,8 @@ public class LeaseDeadlinesBenchmark {
     }
   }
 
-  /// Renews one lease. Also does its share of the ticks, which come twice per second of the
-  /// simulated clock. In a tick, the heaps of deadlines find out which deadlines were postponed.
+  /// Renews one lease, including the amortized cost of the ticks, which occur twice per simulated
+  /// second. Ticks are when the deadline heaps pick up extended deadlines.
   @Benchmark
   public Renewal renew(Attended leases) {
     Renewal renewal = leases.renew();
@@ -100,7 +99,7 @@ public class LeaseDeadlinesBenchmark {
     return renewal;
   }
 
-  /// Leases that nobody renews. Each of them is granted again when it has expired.
+  /// Leases that are never renewed. Each is granted again after it expires.
   @State(Scope.Thread)
   public static class Abandoned {
     private final LeaseDeadlines deadlines = granted(ROUND_SECONDS);
@@ -108,15 +107,14 @@ public class LeaseDeadlinesBenchmark {
     private long grantIndex = LEASES;
   }
 
-  /// Expires 500 leases at a time, revokes them, and grants them again. The result is the time per
-  /// lease.
+  /// Expires, revokes and regrants 500 leases at a time. Reports the time per lease.
   @Benchmark
   @OperationsPerInvocation(LEASES_PER_TICK)
   public long expire(Abandoned leases) {
     leases.nowNanos += LEASES_PER_TICK * STEP_NANOS;
     List<Lease> expired = leases.deadlines.takeExpired(leases.nowNanos, LEASES_PER_TICK);
     if (expired.size() != LEASES_PER_TICK) {
-      throw new IllegalStateException(expired.size() + " leases have ended");
+      throw new IllegalStateException(expired.size() + " leases expired");
     }
     for (Lease lease : expired) {
       leases.deadlines.revoked(lease.id());

@@ -36,16 +36,16 @@ import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.TearDown;
 import org.openjdk.jmh.annotations.Warmup;
 
-/// Measures the Raft log with storage commands of `batch` entries of 256 bytes. Each command is
-/// encoded, written and, depending on `sync`, synced. Segments are created and dropped as in a
-/// member, so the disk also has to prepare new segments in the background.
+/// Measures Raft log appends of `batch` 256-byte entries. Each append is encoded, written and,
+/// depending on `sync`, fsynced. Segments are created and dropped as in a real member, so the disk
+/// also handles background preallocation.
 @BenchmarkMode(Mode.AverageTime)
 @OutputTimeUnit(TimeUnit.MICROSECONDS)
 @Warmup(iterations = 3, time = 2)
 @Measurement(iterations = 5, time = 2)
 @Fork(1)
 @State(Scope.Thread)
-@SuppressWarnings("NullAway.Init") // JMH calls the set-up before anything else
+@SuppressWarnings("NullAway.Init") // initialized by JMH's setup method
 public class LogAppendBenchmark {
   private static final MemberId SELF = new MemberId(1);
   private static final LogIdentity IDENTITY = new LogIdentity(1, SELF, new UUID(1, 2));
@@ -53,7 +53,7 @@ public class LogAppendBenchmark {
   private static final Ballot BALLOT = new Ballot(1, Optional.empty());
   private static final EntryId FOUNDING = new EntryId(1, 1);
 
-  /// How many entries are appended before the log's prefix is dropped. They fill two segments.
+  /// The number of entries, two segments' worth, appended before the log prefix is dropped.
   private static final long DROP_ENTRIES = 128L * (1 << 20) / 256;
 
   @Param({"1", "64", "512"})

@@ -25,8 +25,8 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
-/// An applier without clients: its entries come from another member, so nobody here waits for
-/// answers, and nobody watches. Used by one thread, which waits for the thread `apply`.
+/// An applier without clients or watchers. Its entries come from another member, so no local
+/// proposals await a result. Used by a single thread, which blocks on the `apply` thread.
 final class LoneApplier implements AutoCloseable {
   private static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(1);
   private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(7);
@@ -35,13 +35,12 @@ final class LoneApplier implements AutoCloseable {
   private final Applier applier;
   private final Semaphore done = new Semaphore(0);
   private final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
-  // The caller changes this field only while the thread `apply`, which also reads it, has nothing
-  // to do.
+  // Written by the caller only while the `apply` thread, which also reads it, is idle.
   private long last;
 
   /// Creates the applier.
   ///
-  /// @param batch the number of entries in one batch of the store
+  /// @param batch the number of entries per store batch
   LoneApplier(MvccStore store, int batch) {
     Proposals none =
         new Proposals(
@@ -62,7 +61,7 @@ final class LoneApplier implements AutoCloseable {
     applier.start();
   }
 
-  /// Hands the commands over as the next entries of the log, and waits until they are applied.
+  /// Submits the commands as the next committed entries and waits until they are applied.
   void apply(List<ByteString> commands) {
     List<Entry> entries = new ArrayList<>(commands.size());
     for (ByteString command : commands) {
@@ -72,11 +71,11 @@ final class LoneApplier implements AutoCloseable {
     done.acquireUninterruptibly();
     Throwable broken = failure.get();
     if (broken != null) {
-      throw new IllegalStateException("the thread apply has failed", broken);
+      throw new IllegalStateException("the apply thread failed", broken);
     }
   }
 
-  /// How many entries have been applied.
+  /// The number of entries applied.
   long applied() {
     return last;
   }
@@ -105,7 +104,7 @@ final class LoneApplier implements AutoCloseable {
 
     @Override
     public void install(SnapshotMarker snapshot) {
-      throw new UnsupportedOperationException("no snapshots come");
+      throw new UnsupportedOperationException("unexpected snapshot");
     }
 
     @Override

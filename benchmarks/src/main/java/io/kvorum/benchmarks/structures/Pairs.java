@@ -5,8 +5,7 @@ import com.google.protobuf.UnsafeByteOperations;
 import java.nio.charset.StandardCharsets;
 import java.util.SplittableRandom;
 
-/// The keys and values that the benchmarks write: numbered keys of 40 bytes, which are sorted by
-/// their numbers, and values of 256 bytes that cannot be compressed.
+/// Benchmark data: 40-byte keys that sort numerically, and incompressible 256-byte values.
 final class Pairs {
   private static final byte[] FIRST_KEY =
       "benchmark/000000000000000000000000000000".getBytes(StandardCharsets.US_ASCII);
@@ -29,7 +28,7 @@ final class Pairs {
     return UnsafeByteOperations.unsafeWrap(value);
   }
 
-  /// Returns the numbers below `count` in a random order, which is the same in every run.
+  /// Returns a deterministic random permutation of the numbers below `count`.
   static int[] shuffled(int count) {
     SplittableRandom random = new SplittableRandom(count);
     int[] numbers = new int[count];

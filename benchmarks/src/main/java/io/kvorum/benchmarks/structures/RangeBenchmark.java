@@ -25,16 +25,16 @@ import org.openjdk.jmh.annotations.TearDown;
 import org.openjdk.jmh.annotations.Warmup;
 import org.openjdk.jmh.infra.Blackhole;
 
-/// Measures reads of ranges in a store with 1,000,000 keys, most of which are only on the disk.
-/// Each read pins its own state. The first 10,000 keys have changed eight times since the old
-/// revision that some of the benchmarks read.
+/// Measures range reads in a store of 1,000,000 keys, most of them only on disk. Each read pins its
+/// own view of the store. The first 10,000 keys have been updated eight times since the revision
+/// used for historical reads.
 @BenchmarkMode(Mode.AverageTime)
 @OutputTimeUnit(TimeUnit.MICROSECONDS)
 @Warmup(iterations = 3, time = 2)
 @Measurement(iterations = 5, time = 2)
 @Fork(1)
 @State(Scope.Thread)
-@SuppressWarnings("NullAway.Init") // JMH calls the set-up before anything else
+@SuppressWarnings("NullAway.Init") // initialized by JMH's setup method
 public class RangeBenchmark {
   private static final int KEYS = 1_000_000;
   private static final int CHANGED_KEYS = 10_000;
@@ -88,7 +88,7 @@ public class RangeBenchmark {
     return read(RangeQuery.all(within(KEYS, 10_000)), HEAD, 10_000);
   }
 
-  /// Reads the first page of all keys, and their number.
+  /// Reads the first page of the keyspace, with the total count.
   @Benchmark
   public RangeResult first500OfAll() {
     RangeResult page = read(RangeQuery.all(KeyRange.all()).withLimit(500), HEAD, 500);
@@ -101,7 +101,7 @@ public class RangeBenchmark {
     return read(RangeQuery.all(within(CHANGED_KEYS, 500)), revisionBefore, 500);
   }
 
-  /// Reads in chunks, as the server does for answers that are too large to be kept in memory.
+  /// Reads in chunks, as the server does for responses that are too large to buffer.
   @Benchmark
   public void cursor10000(Blackhole blackhole) {
     int rows = 0;

@@ -11,8 +11,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
-/// A store in a temporary directory, which is deleted when the store is closed. The first thread
-/// that writes becomes the owner of the store's write side.
+/// A store in a temporary directory that is deleted on close. The first thread to write becomes the
+/// store's writer thread.
 record ScratchStore(Path directory, MvccStore store) implements AutoCloseable {
   private static final List<Member> FOUNDERS = List.of(Member.newBuilder().setId(1).build());
 
@@ -21,7 +21,7 @@ record ScratchStore(Path directory, MvccStore store) implements AutoCloseable {
     return in(newDirectory());
   }
 
-  /// Creates a store for an applier. It contains a new cluster with one member.
+  /// Creates a store for an applier, bootstrapped as a single-member cluster.
   static ScratchStore founded() throws IOException {
     Path directory = newDirectory();
     try (MvccStore founding = in(directory).store()) {

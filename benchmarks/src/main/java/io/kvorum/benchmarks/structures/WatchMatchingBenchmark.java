@@ -32,30 +32,29 @@ import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.TearDown;
 import org.openjdk.jmh.annotations.Warmup;
 
-/// Measures the watch hub. An operation publishes one revision with one put, and delivers its event
-/// to the streams of the matching watchers. One thread does the work of the applier and of the
-/// event loop, and the streams accept everything at once.
+/// Measures watch matching. Each operation publishes a revision with one put and delivers the event
+/// to the streams of all matching watchers. One thread acts as both applier and event loop, and the
+/// streams never apply backpressure.
 @BenchmarkMode(Mode.AverageTime)
 @OutputTimeUnit(TimeUnit.MICROSECONDS)
 @Warmup(iterations = 3, time = 2)
 @Measurement(iterations = 5, time = 2)
 @Fork(1)
 @State(Scope.Thread)
-@SuppressWarnings("NullAway.Init") // JMH calls the set-up before anything else
+@SuppressWarnings("NullAway.Init") // initialized by JMH's setup method
 public class WatchMatchingBenchmark {
   private static final int STREAMS = 100;
   private static final int KEYS = 10_000;
   private static final int KEYS_OF_A_PREFIX = 10;
   private static final long NEVER_COMPACTED = -1;
 
-  /// What the watchers watch.
+  /// How watchers are distributed over the keys.
   public enum Watched {
     /// All 10,000 watchers watch the key that is written.
     ONE_KEY,
-    /// Each of 10,000 watchers watches another key, and one of these keys is written.
+    /// 10,000 watchers each watch a different key, one of which is written.
     SINGLE_KEYS,
-    /// Each of 1,000 watchers watches another prefix with ten keys, and one of these keys is
-    /// written.
+    /// 1,000 watchers each watch a different prefix of ten keys, one of which is written.
     PREFIXES
   }
 

@@ -23,16 +23,16 @@ import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.TearDown;
 import org.openjdk.jmh.annotations.Warmup;
 
-/// Measures the store alone, per put. The puts change 10,000 existing keys. Each is a transaction
-/// of its own, and one atomic write of RocksDB contains `batch` of them. The difference to
-/// [ApplyBatchBenchmark] is the cost of the applier.
+/// Measures the store's cost per put, updating 10,000 existing keys. Each put is a separate
+/// transaction, and each atomic RocksDB write contains `batch` of them. The difference from
+/// [ApplyBatchBenchmark] is the applier's overhead.
 @BenchmarkMode(Mode.AverageTime)
 @OutputTimeUnit(TimeUnit.MICROSECONDS)
 @Warmup(iterations = 3, time = 2)
 @Measurement(iterations = 5, time = 2)
 @Fork(1)
 @State(Scope.Thread)
-@SuppressWarnings("NullAway.Init") // JMH calls the set-up before anything else
+@SuppressWarnings("NullAway.Init") // initialized by JMH's setup method
 public class WriteBatchBenchmark {
   private static final int KEYS = 10_000;
   private static final int PUTS = 512;
@@ -72,7 +72,8 @@ public class WriteBatchBenchmark {
       var _ = txn.end();
     }
     if (writing.commit(index, 1).size() != puts) {
-      throw new IllegalStateException("a batch of " + puts + " puts has other changes");
+      throw new IllegalStateException(
+          "a batch of " + puts + " puts produced a different number of changes");
     }
   }
 
@@ -82,7 +83,7 @@ public class WriteBatchBenchmark {
     boolean isComplete = store.head() == 1 + index && store.liveKeys() == KEYS;
     scratch.close();
     if (!isComplete) {
-      throw new IllegalStateException("the store does not hold what was put");
+      throw new IllegalStateException("the store contents do not match the puts");
     }
   }
 }

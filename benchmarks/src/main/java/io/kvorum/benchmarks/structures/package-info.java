@@ -1,7 +1,7 @@
-/// JMH benchmarks of the data structures that are used by every write, read, event or keep-alive.
-/// They use the public types of each module, and measure the time and the allocated bytes per
-/// operation. Each benchmark checks that it has really done its work. Temporary directories are
-/// created in `java.io.tmpdir` and deleted at the end.
+/// JMH benchmarks for the data structures on the hot path of writes, reads, events and keep-alives.
+/// They use each module's public API and measure time and allocation per operation. Each benchmark
+/// verifies that its work was actually done. Temporary directories are created in `java.io.tmpdir`
+/// and deleted afterward.
 @NullMarked
 package io.kvorum.benchmarks.structures;
 

@@ -10,7 +10,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 
-/// Tests the load generator with callers that send no requests, so that the right results are
+/// Tests the load generator with stub workloads that send no requests, so the expected results are
 /// known.
 class LoadGeneratorIT {
   private static final LoadPlan LONE =
@@ -55,7 +55,8 @@ class LoadGeneratorIT {
 
     assertThat(result.total().operations()).isZero();
     assertThat(result.total().failures()).containsOnlyKeys("UNAVAILABLE");
-    assertThat(result.total().failed()).isBetween(1L, 210L); // there is a pause after each failure
+    assertThat(result.total().failed())
+        .isBetween(1L, 210L); // the generator backs off after each failure
   }
 
   @Test

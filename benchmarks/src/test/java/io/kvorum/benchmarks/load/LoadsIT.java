@@ -15,8 +15,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/// Runs every load against a server for one second. The server must answer all its requests, and
-/// the load must understand the answers.
+/// Runs every workload against a server for one second. Every request must succeed and every
+/// response must parse.
 @Tag("slow")
 class LoadsIT {
   private static final Keys KEYS = Keys.of(1_000);
@@ -51,7 +51,7 @@ class LoadsIT {
         Arguments.of("update", new KubernetesLoad(VALUES, 300, 100), 0));
   }
 
-  /// @param units the lowest possible number of units per operation
+  /// @param units the minimum number of units per operation
   @ParameterizedTest
   @MethodSource("loads")
   void load_runs_withoutAFailure(String kind, Workload load, int units) throws Exception {

@@ -4,7 +4,7 @@ import io.kvorum.cli.logging.LogConfig;
 import io.kvorum.server.KvorumServerBuilder;
 import java.util.List;
 
-/// What the process has to do, according to its arguments and environment.
+/// The action that the process should take, given its arguments and environment.
 public sealed interface CommandLine {
 
   /// Set up logging, log the notices, and start a member.
@@ -15,11 +15,11 @@ public sealed interface CommandLine {
     }
   }
 
-  /// Write these texts unchanged, and exit.
+  /// Print the output verbatim and exit.
   record Print(String standardOutput, String standardError, int exitCode) implements CommandLine {}
 
-  /// The settings cannot be used: log `notices` and then `reason`, in the way that `logging`
-  /// describes, and exit with code 1.
+  /// The configuration is invalid: log `notices` and then `reason` using `logging`, and exit with
+  /// code 1.
   record Refuse(LogConfig logging, List<Notice> notices, Notice reason) implements CommandLine {
     public Refuse {
       notices = List.copyOf(notices);

@@ -17,17 +17,16 @@ import org.snakeyaml.engine.v2.api.Load;
 import org.snakeyaml.engine.v2.api.LoadSettings;
 import org.snakeyaml.engine.v2.exceptions.YamlEngineException;
 
-/// Reads etcd's configuration file in YAML or JSON. Its keys are flag names, in upper or lower
-/// case, and unknown ones are ignored. Durations are integers in nanoseconds. A few settings are in
-/// nested maps.
+/// Reads an etcd configuration file in YAML or JSON. Keys are case-insensitive flag names, and
+/// unknown keys are ignored. Durations are integer nanoseconds. A few settings live in nested maps.
 final class ConfigFile {
   private static final int MAX_BYTES = 1 << 20;
 
-  /// A flag that etcd does not read from its file. Old sample files set it to `proxy`, so it must
-  /// have no effect.
+  /// etcd does not read this flag from the file. Old sample files set it to `proxy`, so it must be
+  /// ignored.
   private static final String FLAG_ONLY = "discovery-fallback";
 
-  /// For each nested map, the flags that its keys set.
+  /// The key-to-flag mapping for each nested map.
   private static final Map<String, Map<String, String>> NESTED =
       Map.of(
           "client-transport-security",
@@ -113,7 +112,7 @@ final class ConfigFile {
             Notice.field("error", error)));
   }
 
-  /// @param flagOf finds the flag that a key sets, if there is one
+  /// @param flagOf resolves a key to its flag, if any
   private void addAll(Map<?, ?> map, Function<String, Optional<Flag>> flagOf) throws Refusal {
     for (Map.Entry<?, ?> entry : map.entrySet()) {
       String key = String.valueOf(entry.getKey()).toLowerCase(Locale.ROOT);
@@ -146,7 +145,7 @@ final class ConfigFile {
     boolean wordedDuration = flag.kind() == Flag.Kind.DURATION && !(value instanceof Number);
     Optional<String> problem =
         wordedDuration
-            ? Optional.of("durations are integers of nanoseconds in this file")
+            ? Optional.of("durations must be given as integer nanoseconds")
             : GoFlagSyntax.problemWith(flag, text);
     if (problem.isPresent()) {
       throw Refusal.invalid("config file: " + flag.name() + ": " + problem.get());

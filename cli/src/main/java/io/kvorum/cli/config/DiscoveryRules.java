@@ -37,8 +37,7 @@ final class DiscoveryRules {
     }
     if (!cluster.isEmpty()) {
       if (settings.isGiven("initial-cluster") || !domain.isEmpty() || !service.isEmpty()) {
-        throw Refusal.invalid(
-            "--join finds the cluster by itself: leave out --initial-cluster and --discovery-...");
+        throw Refusal.invalid("--join cannot be combined with --initial-cluster or --discovery-*");
       }
       builder.join(joinConnection(settings, cluster));
     } else if (!domain.isEmpty()) {

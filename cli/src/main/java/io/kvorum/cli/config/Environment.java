@@ -6,16 +6,15 @@ import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/// Reads the `ETCD_*` environment variables. An empty variable counts as not set. A variable that
-/// names no flag only causes a warning, because deployments often set other variables with this
-/// prefix.
+/// Reads the `ETCD_*` environment variables. Empty variables are treated as unset. Unrecognized
+/// ones only produce a warning, because deployments often set other variables with this prefix.
 final class Environment {
   private static final String PREFIX = "ETCD_";
 
   private Environment() {}
 
-  /// Returns the flags that the environment sets. A flag that is also in `fromCommandLine` stops
-  /// the start, because the operator cannot mean both values.
+  /// Returns the flags set in the environment. Setting a flag both there and in `fromCommandLine`
+  /// is a fatal error, because the intent is ambiguous.
   static NavigableMap<String, String> read(
       Map<String, String> variables,
       FlagTable table,

@@ -6,16 +6,16 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 
-/// One row of the [FlagTable].
+/// A flag definition from the [FlagTable].
 ///
-/// @param initial the default value as text
-/// @param choices the allowed values; if it is empty, all values of the kind are allowed
-/// @param help what the flag is for. Words of the command line are between backticks
+/// @param initial the default value, as a string
+/// @param choices the allowed values; if empty, any value of the flag's type is allowed
+/// @param help the description, with command-line literals in backticks
 record Flag(
     String name, Kind kind, String initial, List<String> choices, String help, Policy policy) {
 
-  /// The kind of value that a flag has. The checks are those of Go's `flag` package, so the server
-  /// accepts exactly the values that etcd accepts.
+  /// A flag's value type. Validation follows Go's `flag` package, so the server accepts exactly the
+  /// values that etcd does.
   enum Kind {
     BOOL,
     INT,
@@ -30,7 +30,7 @@ record Flag(
     private static final BigInteger MAX_UINT32 =
         BigInteger.ONE.shiftLeft(32).subtract(BigInteger.ONE);
 
-    /// Why `text` is not a value of this kind, in Go's words; empty if it is one.
+    /// Returns Go's error message if `text` is not a valid value of this type.
     Optional<String> problemWith(String text) {
       return switch (this) {
         case TEXT -> Optional.empty();
@@ -65,7 +65,8 @@ record Flag(
       return fits ? Optional.empty() : Optional.of("value out of range");
     }
 
-    /// Parses an integer as Go's flags do: decimal, or with a prefix `0x`, `0b`, `0o` or `0`.
+    /// Parses an integer as Go's `flag` package does: decimal, or prefixed with `0x`, `0b`, `0o` or
+    /// `0`.
     static Optional<BigInteger> integer(String text) {
       String digits = text.startsWith("-") || text.startsWith("+") ? text.substring(1) : text;
       int radix = radixOf(digits);
@@ -103,22 +104,22 @@ record Flag(
     }
   }
 
-  /// What the server does with the value of the flag.
+  /// How the server handles the flag.
   sealed interface Policy {
     /// The value takes effect.
     record Effective() implements Policy {}
 
-    /// The value has no effect. It is accepted, with a warning if it is not the default; `why`
-    /// gives the reason.
+    /// The flag is accepted but ignored. A non-default value logs a warning that includes `why`.
     record Ignored(String why) implements Policy {}
 
-    /// The server refuses to start if the value is not the default; `why` gives the reason.
+    /// The flag is unsupported. A non-default value fails startup with an error that includes
+    /// `why`.
     record Refused(String why) implements Policy {}
 
-    /// An old name of the flag `name`. It is accepted, with a warning.
+    /// A deprecated alias for the flag `name`. Accepted with a warning.
     record RenamedTo(String name) implements Policy {}
 
-    /// An old way to set a feature gate. It is accepted, with a warning.
+    /// A deprecated flag that has been replaced by a feature gate. Accepted with a warning.
     record NowGate(String gate) implements Policy {}
   }
 
@@ -126,7 +127,8 @@ record Flag(
     choices = List.copyOf(choices);
   }
 
-  /// Whether log lines must not show the value. That of a user may contain his password.
+  /// Returns whether the value must be redacted in logs. User flags are included because they can
+  /// contain a password.
   boolean isSecret() {
     return name.matches(".*-(user|password|auth-jwt-token)");
   }

@@ -15,154 +15,154 @@ import java.util.SequencedMap;
 ///
 /// [Settings] does what the last column says, and [BuilderFlags] decides what the values mean.
 final class FlagTable {
-  /// One row per flag, below the name of its section. Flags that differ only in their names share a
-  /// row. The columns are
+  /// One row per flag, grouped under section headings. Flags that differ only in name share a row.
+  /// The columns are:
   ///
   /// ```
-  /// names | kind, or the allowed values | default | what it is for | what becomes of it
+  /// names | type or allowed values | default | description | policy
   /// ```
   ///
-  /// Without the last column, the flag works. `no effect` means that it is accepted with a warning,
-  /// and `refused` that only its default is accepted. The reason comes after the colon. An old name
-  /// has only two columns: the second one is its successor.
+  /// A flag without a policy is fully supported. `no effect` means that it is accepted with a
+  /// warning, and `refused` that only the default is accepted; the reason follows the colon. A
+  /// deprecated alias has only two columns: its name and its replacement.
   private static final String ROWS =
       """
       Member
-      name                            | text     | default               | The name of this member. The default gives a warning.
-      data-dir                        | text     |                       | The directory of its data. Without this flag it is `<name>.etcd`.
-      wal-dir                         | text     |                       | Another directory for the log.
-      snapshot-count                  | uint     | 10000                 | How many entries are applied until the state is made durable. 0 means the default.
-      snapshot-catchup-entries        | uint     | 5000                  | How many log entries are kept for slow followers. 0 means the default.
-      heartbeat-interval              | uint     | 100                   | Milliseconds between two heartbeats of the leader.
-      election-timeout                | uint     | 1000                  | Milliseconds without a heartbeat after which members elect a new leader.
-      initial-election-tick-advance   | bool     | true                  | Hold a first election sooner. | no effect: elections have their own time limits
-      listen-peer-urls                | urls     | http://localhost:2380 | Where the member listens for other members: IP addresses or `localhost`.
-      listen-client-urls              | urls     | http://localhost:2379 | Where it listens for clients, with gRPC and HTTP on one port.
-      listen-client-http-urls         | urls     |                       | Where it listens for HTTP alone. The client URLs then serve gRPC alone.
-      max-snapshots                   | uint     | 5                     | How many snapshot files are kept. | no effect: snapshot files are not kept
-      max-wals                        | uint     | 5                     | How many log files are kept. | no effect: the log is dropped as soon as the state is durable
-      memory-mlock                    | bool     | false                 | Keep the store in RAM. | no effect: memory is not locked
-      quota-backend-bytes             | int      | 0                     | The size of the store at which writes are refused. 0 means 2 GiB, and a negative number no limit. Above 8 GiB there is a warning.
-      backend-bbolt-freelist-type     | text     | map                   | For the storage engine of etcd. | no effect: the storage engine is not bbolt
-      backend-batch-interval          | duration | 0s                    | For the storage engine of etcd. | no effect: the storage engine is not bbolt
-      backend-batch-limit             | int      | 0                     | For the storage engine of etcd. | no effect: the storage engine is not bbolt
-      max-txn-ops                     | uint     | 128                   | How many operations a list of a transaction may have.
-      max-request-bytes               | uint     | 1572864               | The size of the largest request. Above 10 MiB there is a warning.
-      max-concurrent-streams          | uint32   | 4294967295            | How many calls may be open on one connection.
-      grpc-keepalive-min-time         | duration | 5s                    | Clients without TLS that ping more often than this are disconnected.
-      grpc-keepalive-interval         | duration | 2h0m0s                | After this time, the member pings an idle client. 0 means never.
-      grpc-keepalive-timeout          | duration | 20s                   | How long a client may take to answer a ping. 0 means that there are no pings.
+      name                            | text     | default               | Human-readable name for this member. Using the default logs a warning.
+      data-dir                        | text     |                       | Path to the data directory. Defaults to `<name>.etcd`.
+      wal-dir                         | text     |                       | Path to a dedicated WAL directory.
+      snapshot-count                  | uint     | 10000                 | Number of applied entries that triggers a flush of the state to disk. 0 means the default.
+      snapshot-catchup-entries        | uint     | 5000                  | Number of log entries retained for slow followers. 0 means the default.
+      heartbeat-interval              | uint     | 100                   | Heartbeat interval, in milliseconds.
+      election-timeout                | uint     | 1000                  | Election timeout, in milliseconds.
+      initial-election-tick-advance   | bool     | true                  | Fast-forward the initial election ticks. | no effect: elections have their own time limits
+      listen-peer-urls                | urls     | http://localhost:2380 | URLs to listen on for peer traffic. Hosts must be IP addresses or `localhost`.
+      listen-client-urls              | urls     | http://localhost:2379 | URLs to listen on for client traffic, both gRPC and HTTP.
+      listen-client-http-urls         | urls     |                       | URLs to listen on for HTTP only. If set, the client URLs serve only gRPC.
+      max-snapshots                   | uint     | 5                     | Maximum number of snapshot files to retain. | no effect: snapshot files are not kept
+      max-wals                        | uint     | 5                     | Maximum number of WAL files to retain. | no effect: the log is dropped as soon as the state is durable
+      memory-mlock                    | bool     | false                 | Lock the store in memory. | no effect: memory is not locked
+      quota-backend-bytes             | int      | 0                     | Store size at which writes are rejected. 0 means 2 GiB, and a negative value disables the quota. Values above 8 GiB log a warning.
+      backend-bbolt-freelist-type     | text     | map                   | bbolt tuning option. | no effect: the storage engine is not bbolt
+      backend-batch-interval          | duration | 0s                    | bbolt tuning option. | no effect: the storage engine is not bbolt
+      backend-batch-limit             | int      | 0                     | bbolt tuning option. | no effect: the storage engine is not bbolt
+      max-txn-ops                     | uint     | 128                   | Maximum number of operations in each list of a transaction.
+      max-request-bytes               | uint     | 1572864               | Maximum request size. Values above 10 MiB log a warning.
+      max-concurrent-streams          | uint32   | 4294967295            | Maximum number of concurrent streams per connection.
+      grpc-keepalive-min-time         | duration | 5s                    | Minimum interval between client pings. Plaintext clients that ping more often are disconnected.
+      grpc-keepalive-interval         | duration | 2h0m0s                | Idle time after which the server pings a client. 0 disables pings.
+      grpc-keepalive-timeout          | duration | 20s                   | Time to wait for a ping acknowledgment. 0 disables pings.
       socket-reuse-port               | bool     | false                 | Set `SO_REUSEPORT` for all listeners.
       socket-reuse-address            | bool     | false                 | Set `SO_REUSEADDR` for all listeners.
-      enable-grpc-gateway             | bool     | true                  | Serve the API as JSON over HTTP.
-      raft-read-timeout raft-write-timeout | duration | 5s               | A time limit of connections between members. | no effect: these connections have their own time limits
-      feature-gates                   | text     |                       | Features to turn on or off, such as `InitialCorruptCheck=true,LeaseCheckpoint=false`.
-      config-file                     | text     |                       | A YAML or JSON file with all settings. All other flags and the environment are then ignored.
-      version                         | bool     | false                 | Print the version, and exit.
+      enable-grpc-gateway             | bool     | true                  | Enable the JSON gateway.
+      raft-read-timeout raft-write-timeout | duration | 5s               | Read or write timeout for peer connections. | no effect: these connections have their own time limits
+      feature-gates                   | text     |                       | Feature gates to enable or disable, such as `InitialCorruptCheck=true,LeaseCheckpoint=false`.
+      config-file                     | text     |                       | Path to a YAML or JSON configuration file. If set, all other flags and environment variables are ignored.
+      version                         | bool     | false                 | Print the version and exit.
 
       Clustering
-      initial-advertise-peer-urls     | urls     | http://localhost:2380 | Where the other members reach this one. `--initial-cluster` must have the same URLs.
-      initial-cluster                 | text     |                       | The members that found the cluster, such as `n1=url,n1=url2,n2=url3`. Without this flag it is only this member.
-      initial-cluster-state           | new/existing | new               | Whether the member founds a cluster or joins one.
-      initial-cluster-token           | text     | etcd-cluster          | A name for the cluster, from which the ids of its founders are derived.
-      advertise-client-urls           | urls     | http://localhost:2379 | Where clients reach this member. Must be given together with `--listen-client-urls`.
-      discovery                       | text     |                       | The URL of an old discovery service. | refused: this service is gone, use --discovery-token and --discovery-endpoints
-      discovery-fallback              | exit/proxy | exit                | What to do if the discovery fails. `proxy` is refused, because there is no proxy any more.
-      discovery-proxy                 | text     |                       | A proxy for `--discovery`. | no effect: it belongs to old releases
-      discovery-token                 | text     |                       | The token under which the founders of a cluster find each other in another cluster.
-      discovery-endpoints             | text     |                       | The endpoints of this other cluster.
-      discovery-dial-timeout          | duration | 2s                    | A time limit of connections to it. | no effect: these connections have their own time limits
-      discovery-request-timeout       | duration | 5s                    | How long a request to it may take.
-      discovery-keepalive-time        | duration | 2s                    | A time limit of connections to it. | no effect: these connections have their own time limits
-      discovery-keepalive-timeout     | duration | 6s                    | A time limit of connections to it. | no effect: these connections have their own time limits
-      discovery-insecure-transport    | bool     | true                  | Use no TLS for it, unless a URL or another flag asks for TLS.
-      discovery-insecure-skip-tls-verify | bool  | false                 | Accept any certificate of it. Only for tests.
-      discovery-cert                  | text     |                       | The file with the certificate that the member presents to it.
-      discovery-key                   | text     |                       | The file with the key of this certificate.
-      discovery-cacert                | text     |                       | The file with the authorities that issue its certificates.
-      discovery-user                  | text     |                       | The user who may write there, as `name` or `name:password`.
-      discovery-password              | text     |                       | The password of this user.
-      discovery-srv                   | text     |                       | The DNS domain whose SRV records list the founders.
-      discovery-srv-name              | text     |                       | An ending for the names of these records.
-      strict-reconfig-check           | bool     | true                  | Refuse changes of the membership that endanger the quorum.
-      pre-vote                        | bool     | true                  | Ask the other members before an election, so that a member that returns does not disturb the leader.
-      auto-compaction-mode            | text     | periodic              | What `--auto-compaction-retention` means: `periodic` or `revision`.
-      auto-compaction-retention       | text     | 0                     | How much history is kept: a time such as `8h`, or a number of revisions. 0 means all.
-      max-learners                    | uint     | 1                     | How many learners the cluster may have.
+      initial-advertise-peer-urls     | urls     | http://localhost:2380 | Peer URLs to advertise to the cluster. Must match this member's entry in `--initial-cluster`.
+      initial-cluster                 | text     |                       | Initial cluster members, such as `n1=url,n1=url2,n2=url3`. Defaults to this member only.
+      initial-cluster-state           | new/existing | new               | Whether to bootstrap a new cluster or join an existing one.
+      initial-cluster-token           | text     | etcd-cluster          | Cluster token, used to derive the initial member IDs.
+      advertise-client-urls           | urls     | http://localhost:2379 | URLs to advertise to clients. Required if `--listen-client-urls` is set.
+      discovery                       | text     |                       | URL of the legacy discovery service. | refused: this service is gone, use --discovery-token and --discovery-endpoints
+      discovery-fallback              | exit/proxy | exit                | Behavior if discovery fails. `proxy` is no longer supported.
+      discovery-proxy                 | text     |                       | Proxy for `--discovery`. | no effect: it belongs to old releases
+      discovery-token                 | text     |                       | Token under which the initial members register with the discovery service.
+      discovery-endpoints             | text     |                       | Endpoints of the discovery service.
+      discovery-dial-timeout          | duration | 2s                    | Dial timeout for the discovery service. | no effect: these connections have their own time limits
+      discovery-request-timeout       | duration | 5s                    | Request timeout for the discovery service.
+      discovery-keepalive-time        | duration | 2s                    | Keepalive interval for the discovery service. | no effect: these connections have their own time limits
+      discovery-keepalive-timeout     | duration | 6s                    | Keepalive timeout for the discovery service. | no effect: these connections have their own time limits
+      discovery-insecure-transport    | bool     | true                  | Connect to the discovery service without TLS, unless a URL or another flag requires it.
+      discovery-insecure-skip-tls-verify | bool  | false                 | Skip verification of the discovery service's certificate. For testing only.
+      discovery-cert                  | text     |                       | Path to the client certificate for the discovery service.
+      discovery-key                   | text     |                       | Path to the private key for `--discovery-cert`.
+      discovery-cacert                | text     |                       | Path to the CA bundle for verifying the discovery service.
+      discovery-user                  | text     |                       | User for the discovery service, as `name` or `name:password`.
+      discovery-password              | text     |                       | Password for `--discovery-user`.
+      discovery-srv                   | text     |                       | DNS domain whose SRV records list the initial members.
+      discovery-srv-name              | text     |                       | Suffix for the SRV service name.
+      strict-reconfig-check           | bool     | true                  | Reject membership changes that could cause quorum loss.
+      pre-vote                        | bool     | true                  | Enable Raft pre-vote, which prevents a rejoining member from disrupting the leader.
+      auto-compaction-mode            | text     | periodic              | How to interpret `--auto-compaction-retention`: `periodic` or `revision`.
+      auto-compaction-retention       | text     | 0                     | History to retain: a duration such as `8h`, or a number of revisions. 0 disables auto-compaction.
+      max-learners                    | uint     | 1                     | Maximum number of learners in the cluster.
 
       Security
-      cert-file                       | text     |                       | The file with the certificate that the member presents to clients.
-      key-file                        | text     |                       | The file with the key of this certificate.
-      client-cert-file                | text     |                       | Another certificate, for when the member is itself a client.
-      client-key-file                 | text     |                       | The file with the key of this certificate.
-      client-cert-auth                | bool     | false                 | Demand certificates from clients.
-      trusted-ca-file                 | text     |                       | The file with the authorities that issue the certificates of clients.
-      client-crl-file                 | text     |                       | The file with the certificates of clients that are revoked.
-      client-cert-allowed-hostname    | text     |                       | Host names, of which the certificate of a client must have one.
-      auto-tls                        | bool     | false                 | Make a certificate for clients, which they cannot check.
-      peer-cert-file                  | text     |                       | The file with the certificate that the member presents to other members.
-      peer-key-file                   | text     |                       | The file with the key of this certificate.
-      peer-client-cert-file           | text     |                       | Another certificate, for when the member connects to others.
-      peer-client-key-file            | text     |                       | The file with the key of this certificate.
-      peer-client-cert-auth           | bool     | false                 | Demand certificates from other members.
-      peer-trusted-ca-file            | text     |                       | The file with the authorities that issue the certificates of members.
-      peer-crl-file                   | text     |                       | The file with the certificates of members that are revoked.
-      peer-cert-allowed-cn            | text     |                       | Common names, of which the certificate of a member must have one.
-      peer-cert-allowed-hostname      | text     |                       | Host names, of which the certificate of a member must have one.
-      peer-skip-client-san-verification | bool   | false                 | Do not compare the addresses of members with those in their certificates.
-      peer-auto-tls                   | bool     | false                 | Make a certificate for other members, which they cannot check.
-      self-signed-cert-validity       | uint     | 1                     | For how many years these certificates are valid.
-      cipher-suites                   | text     |                       | The allowed cipher suites of TLS 1.2. Without this flag, all good ones are allowed.
-      tls-min-version                 | text     | TLS1.2                | The lowest allowed version: `TLS1.2` or `TLS1.3`.
-      tls-max-version                 | text     |                       | The highest allowed version.
-      cors                            | text     | *                     | The web origins whose scripts may use the HTTP pages.
-      host-whitelist                  | text     | *                     | The host names under which the HTTP pages answer without TLS.
+      cert-file                       | text     |                       | Path to the server certificate for client connections.
+      key-file                        | text     |                       | Path to the private key for `--cert-file`.
+      client-cert-file                | text     |                       | Path to a separate certificate to use when the member acts as a client.
+      client-key-file                 | text     |                       | Path to the private key for `--client-cert-file`.
+      client-cert-auth                | bool     | false                 | Require client certificates.
+      trusted-ca-file                 | text     |                       | Path to the CA bundle for verifying client certificates.
+      client-crl-file                 | text     |                       | Path to the revocation list for client certificates.
+      client-cert-allowed-hostname    | text     |                       | Allowed host names for client certificates.
+      auto-tls                        | bool     | false                 | Generate a self-signed certificate for client connections.
+      peer-cert-file                  | text     |                       | Path to the certificate for peer connections.
+      peer-key-file                   | text     |                       | Path to the private key for `--peer-cert-file`.
+      peer-client-cert-file           | text     |                       | Path to a separate certificate for outbound peer connections.
+      peer-client-key-file            | text     |                       | Path to the private key for `--peer-client-cert-file`.
+      peer-client-cert-auth           | bool     | false                 | Require client certificates from peers.
+      peer-trusted-ca-file            | text     |                       | Path to the CA bundle for verifying peer certificates.
+      peer-crl-file                   | text     |                       | Path to the revocation list for peer certificates.
+      peer-cert-allowed-cn            | text     |                       | Allowed common names for peer certificates.
+      peer-cert-allowed-hostname      | text     |                       | Allowed host names for peer certificates.
+      peer-skip-client-san-verification | bool   | false                 | Skip verifying a peer's address against the SANs in its certificate.
+      peer-auto-tls                   | bool     | false                 | Generate a self-signed certificate for peer connections.
+      self-signed-cert-validity       | uint     | 1                     | Validity of generated certificates, in years.
+      cipher-suites                   | text     |                       | Allowed TLS 1.2 cipher suites. Defaults to all secure suites.
+      tls-min-version                 | text     | TLS1.2                | Minimum TLS version: `TLS1.2` or `TLS1.3`.
+      tls-max-version                 | text     |                       | Maximum TLS version.
+      cors                            | text     | *                     | Allowed CORS origins for the HTTP endpoints.
+      host-whitelist                  | text     | *                     | Allowed host names for plaintext HTTP requests.
 
       Authentication, metrics, logs, traces
-      auth-token                      | text     | simple                | The kind of tokens for users: `simple`, or `jwt` with options.
-      auth-token-ttl                  | uint     | 300                   | For how many seconds a simple token is valid without being used.
-      bcrypt-cost                     | uint     | 10                    | How much work the hash of a password is, from 4 to 31.
-      enable-pprof                    | bool     | false                 | Serve profiles of Go programs. | no effect: this is not a Go program
-      metrics                         | text     | basic                 | `basic`, or `extensive` with the latencies of all calls.
-      listen-metrics-urls             | urls     |                       | Further URLs for metrics and health.
-      logger                          | text     | zap                   | Which library writes the log. Nothing else is allowed.
-      log-outputs                     | text     | default               | Where log lines go: `stderr`, `stdout`, `systemd/journal`, files, or `/dev/null` for nowhere.
-      log-level                       | text     | info                  | The lowest level that is written: `debug`, `info`, `warn`, `error`, `panic` or `fatal`.
-      log-format                      | text     | json                  | `json` or `console`.
-      enable-log-rotation             | bool     | false                 | Replace the log file when it is too large. There must be exactly one.
-      log-rotation-config-json        | text     | {"maxsize": 100, "maxage": 0, "maxbackups": 0, "localtime": false, "compress": false} | When the file is replaced, in MB, and how many days and files are kept.
-      warning-unary-request-duration  | duration | 300ms                 | Calls that take longer get a line `request stats`.
-      warning-apply-duration          | duration | 100ms                 | Commands that take longer get a line `apply request took too long`.
-      enable-distributed-tracing      | bool     | false                 | Send traces of calls to an OpenTelemetry collector.
-      distributed-tracing-address     | text     | localhost:4317        | The collector, which must speak OTLP over gRPC without TLS.
-      distributed-tracing-service-name | text    | etcd                  | The name of the cluster in traces.
-      distributed-tracing-instance-id | text     |                       | The name of this member in traces.
-      distributed-tracing-sampling-rate | int    | 0                     | How many of a million calls are traced. If a client traces its call, the client decides.
+      auth-token                      | text     | simple                | Auth token type: `simple`, or `jwt` followed by options.
+      auth-token-ttl                  | uint     | 300                   | Idle lifetime of a simple token, in seconds.
+      bcrypt-cost                     | uint     | 10                    | bcrypt cost factor for password hashes, from 4 to 31.
+      enable-pprof                    | bool     | false                 | Serve Go runtime profiles. | no effect: this is not a Go program
+      metrics                         | text     | basic                 | Metrics detail: `basic`, or `extensive` to add gRPC latency histograms.
+      listen-metrics-urls             | urls     |                       | Additional URLs to listen on for the metrics and health endpoints.
+      logger                          | text     | zap                   | Logging library. Only `zap` is accepted.
+      log-outputs                     | text     | default               | Log destinations: `stderr`, `stdout`, `systemd/journal`, file paths, or `/dev/null` to discard.
+      log-level                       | text     | info                  | Minimum log level: `debug`, `info`, `warn`, `error`, `panic` or `fatal`.
+      log-format                      | text     | json                  | Log format: `json` or `console`.
+      enable-log-rotation             | bool     | false                 | Enable log rotation. Requires a single log file.
+      log-rotation-config-json        | text     | {"maxsize": 100, "maxage": 0, "maxbackups": 0, "localtime": false, "compress": false} | Log rotation settings: the maximum size in MB, and the number of days and files to retain.
+      warning-unary-request-duration  | duration | 300ms                 | Threshold above which a call is logged as `request stats`.
+      warning-apply-duration          | duration | 100ms                 | Threshold above which a command is logged as `apply request took too long`.
+      enable-distributed-tracing      | bool     | false                 | Export traces to an OpenTelemetry collector.
+      distributed-tracing-address     | text     | localhost:4317        | Collector address (OTLP over plaintext gRPC).
+      distributed-tracing-service-name | text    | etcd                  | Service name that identifies the cluster in traces.
+      distributed-tracing-instance-id | text     |                       | Instance ID that identifies this member in traces.
+      distributed-tracing-sampling-rate | int    | 0                     | Number of calls to sample per million. A client's sampling decision takes precedence.
 
       Checks, compaction, and what is unsafe
-      corrupt-check-time              | duration | 0s                    | How often the leader compares the data of all members. 0 means never.
-      compact-hash-check-time         | duration | 1m0s                  | How often the leader compares the hashes of compactions.
-      compaction-batch-limit          | int      | 1000                  | The size of the steps of a compaction. | no effect: a compaction drops whole files
-      compaction-sleep-interval       | duration | 10ms                  | The pause between these steps. | no effect: a compaction drops whole files
-      watch-progress-notify-interval  | duration | 10m0s                 | How often watchers without events hear of the newest revision. At least `100ms`.
-      bootstrap-defrag-threshold-megabytes | uint | 0                    | Defragment at the start if that frees so much. | no effect: space is freed in the background
-      downgrade-check-time            | duration | 5s                    | How often a downgrade is checked. | no effect: a cluster is not downgraded in place
-      force-new-cluster               | bool     | false                 | Remove all other members from the cluster.
-      unsafe-no-fsync                 | bool     | false                 | Never sync files. A power failure then loses data.
+      corrupt-check-time              | duration | 0s                    | Interval between the leader's corruption checks. 0 disables them.
+      compact-hash-check-time         | duration | 1m0s                  | Interval between the leader's compaction hash checks.
+      compaction-batch-limit          | int      | 1000                  | Compaction batch size. | no effect: a compaction drops whole files
+      compaction-sleep-interval       | duration | 10ms                  | Pause between compaction batches. | no effect: a compaction drops whole files
+      watch-progress-notify-interval  | duration | 10m0s                 | Interval between progress notifications to idle watchers. At least `100ms`.
+      bootstrap-defrag-threshold-megabytes | uint | 0                    | Defragment at startup if it would free at least this much space. | no effect: space is freed in the background
+      downgrade-check-time            | duration | 5s                    | Interval between downgrade status checks. | no effect: a cluster is not downgraded in place
+      force-new-cluster               | bool     | false                 | Force a new single-member cluster by removing all other members.
+      unsafe-no-fsync                 | bool     | false                 | Disable fsync. Unsafe: a power failure loses data.
 
       Kvorum's own flags
-      join                            | text     |                       | Endpoints of a running cluster, to which a new member adds itself.
-      join-user                       | text     |                       | A user of this cluster with the role `root`, as `name` or `name:password`.
-      join-password                   | text     |                       | The password of this user.
-      join-auth-jwt-token             | text     |                       | A token to use instead of `--join-user`.
-      snapshot-dir                    | text     |                       | The directory into which the member writes backups by itself. Without this flag there are none.
-      snapshot-interval               | duration | 1h0m0s                | How often it writes one.
-      snapshot-keep                   | uint     | 24                    | How many of its backups are kept.
-      kvorum-etcd-version             | text     | 3.7.0                 | The version of etcd that the member tells clients.
-      kvorum-storage-memory-bytes     | int      | 0                     | Memory for the storage engine. 0 means an eighth of the machine's or container's, and at most 256 MiB.
-      kvorum-read-memory-bytes        | int      | 0                     | Memory for large answers while they are sent. 0 means an eighth of the machine's or container's, at most 128 MiB, or a sixteenth of a large one's.
-      kvorum-network-memory-bytes     | int      | 0                     | Memory for requests, watchers and small responses; at most a quarter of the heap is used. 0 means a sixteenth of the machine's or container's, and at most 128 MiB.
-      kvorum-max-connections          | uint32   | 0                     | How many clients may be connected. 0 means as many as the heap and the limit for open files allow.
+      join                            | text     |                       | Endpoints of a running cluster for a new member to join.
+      join-user                       | text     |                       | User with the `root` role in that cluster, as `name` or `name:password`.
+      join-password                   | text     |                       | Password for `--join-user`.
+      join-auth-jwt-token             | text     |                       | Auth token to use instead of `--join-user`.
+      snapshot-dir                    | text     |                       | Directory for automatic backups. If unset, they are disabled.
+      snapshot-interval               | duration | 1h0m0s                | Interval between automatic backups.
+      snapshot-keep                   | uint     | 24                    | Number of automatic backups to retain.
+      kvorum-etcd-version             | text     | 3.7.0                 | etcd version to report to clients.
+      kvorum-storage-memory-bytes     | int      | 0                     | Memory budget for the storage engine. 0 means 1/8 of machine or container memory, up to 256 MiB.
+      kvorum-read-memory-bytes        | int      | 0                     | Memory budget for large in-flight responses. 0 means 1/8 of machine or container memory up to 128 MiB, or 1/16 if that is larger.
+      kvorum-network-memory-bytes     | int      | 0                     | Memory budget for requests, watchers and small responses, capped at 1/4 of the heap. 0 means 1/16 of machine or container memory, up to 128 MiB.
+      kvorum-max-connections          | uint32   | 0                     | Maximum number of client connections. 0 derives the limit from the heap size and the open file limit.
 
       Old names
       experimental-backend-bbolt-freelist-type          | backend-bbolt-freelist-type
@@ -236,7 +236,7 @@ final class FlagTable {
     return switch (parts[0]) {
       case "no effect" -> new Policy.Ignored(parts[1]);
       case "refused" -> new Policy.Refused(parts[1]);
-      default -> throw new IllegalStateException("what becomes of a flag: " + text);
+      default -> throw new IllegalStateException("unknown flag policy: " + text);
     };
   }
 
@@ -263,7 +263,7 @@ final class FlagTable {
     return Collections.unmodifiableCollection(byName.values());
   }
 
-  /// The flags of each section, in the order of the help text.
+  /// Returns the flags by section, in help output order.
   SequencedMap<String, List<Flag>> sections() {
     return Collections.unmodifiableSequencedMap(bySection);
   }

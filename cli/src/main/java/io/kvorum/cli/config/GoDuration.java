@@ -5,20 +5,19 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/// Parses and formats durations as Go does: `1h30m`, `300ms`, `1.5s`, `0`. Operators use this form
-/// in their settings, and tools expect it in our logs.
+/// Parses and formats durations in Go's syntax: `1h30m`, `300ms`, `1.5s`, `0`. Flags use this
+/// format, and tools expect it in logs.
 public final class GoDuration {
   private static final Pattern WHOLE = Pattern.compile("[+-]?([0-9]*\\.?[0-9]*[a-zµμ]+)+");
   private static final Pattern PART =
       Pattern.compile("(?=\\.?[0-9])([0-9]*)\\.?([0-9]*)(ns|us|µs|μs|ms|s|m|h)");
 
   private static final long NANOS_PER_SECOND = 1_000_000_000;
-  private static final int EXACT_DIGITS = 15; // a double can hold this many decimal digits
+  private static final int EXACT_DIGITS = 15; // the decimal precision of a double
 
   private GoDuration() {}
 
-  /// Returns the duration that `text` means. Empty if it is not in Go's syntax, or longer than
-  /// 2^63-1 ns.
+  /// Parses a duration. Returns empty if it is malformed or exceeds 2^63-1 ns.
   public static Optional<Duration> parse(String text) {
     if (text.equals("0") || text.equals("+0") || text.equals("-0")) {
       return Optional.of(Duration.ZERO);
@@ -69,8 +68,8 @@ public final class GoDuration {
     };
   }
 
-  /// Returns `duration` in Go's form, which begins with the largest unit that is not zero: `1m0s`,
-  /// `1.5s`, `100ms`.
+  /// Formats a duration as Go does, starting with the largest non-zero unit: `1m0s`, `1.5s`,
+  /// `100ms`.
   public static String format(Duration duration) {
     if (duration.isZero()) {
       return "0s";
@@ -98,7 +97,7 @@ public final class GoDuration {
     return nanos >= 1_000 ? decimal(nanos, 1_000) + "µs" : nanos + "ns";
   }
 
-  /// Returns `value / unit` without zeros at the end. The unit must be a power of ten.
+  /// Formats `value / unit` without trailing zeros. `unit` must be a power of ten.
   private static String decimal(long value, long unit) {
     String fraction = Long.toString(unit + value % unit).substring(1).replaceFirst("0+$", "");
     return value / unit + (fraction.isEmpty() ? "" : "." + fraction);

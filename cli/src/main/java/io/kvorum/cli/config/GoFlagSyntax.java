@@ -5,30 +5,28 @@ import java.util.List;
 import java.util.Optional;
 import java.util.SequencedMap;
 
-/// Parses arguments as Go's `flag` package does. `-name` and `--name` are the same. A value follows
-/// as `--name=value` or `--name value`, but that of a boolean only after `=`. If a flag is
-/// repeated, its last value counts. The flags end at `--`, or at the first argument that is no
-/// flag.
+/// Parses arguments the way Go's `flag` package does. `-name` and `--name` are equivalent. Values
+/// are written `--name=value` or `--name value`; booleans accept only the first form. If a flag is
+/// repeated, the last value wins. Parsing stops at `--` or at the first non-flag argument.
 final class GoFlagSyntax {
   private GoFlagSyntax() {}
 
   /// The result of parsing.
   sealed interface Outcome {
-    /// The flags and their values, in the order of first appearance. Each value fits its kind.
+    /// The validated flag values, in order of first appearance.
     record Given(SequencedMap<String, String> texts) implements Outcome {}
 
-    /// The arguments ask for help with `-h` or `--help`.
+    /// Help was requested with `-h` or `--help`.
     record HelpAsked() implements Outcome {}
 
-    /// A flag is unknown or has an invalid value: the process prints its usage, and exits with code
-    /// 2.
+    /// A flag is unknown or has an invalid value. The process prints usage and exits with code 2.
     record Unusable(String message) implements Outcome {}
 
-    /// An argument is not a flag.
+    /// An unexpected non-flag argument was found.
     record Leftover(String word) implements Outcome {}
   }
 
-  /// A flag as it was written. `text` is empty if there was no `=`.
+  /// A flag as written on the command line. `text` is empty if there was no `=`.
   private record Written(String name, Optional<String> text) {}
 
   static Outcome parse(List<String> arguments, FlagTable table) {
@@ -87,7 +85,7 @@ final class GoFlagSyntax {
         : new Written(bare.substring(0, equals), Optional.of(bare.substring(equals + 1)));
   }
 
-  /// Why `text` cannot be the value of `flag`, in Go's words; empty if it can.
+  /// Returns Go's error message if `text` is not a valid value for `flag`.
   static Optional<String> problemWith(Flag flag, String text) {
     Optional<String> reason = flag.kind().problemWith(text);
     if (reason.isEmpty() && !flag.choices().isEmpty() && !flag.choices().contains(text)) {

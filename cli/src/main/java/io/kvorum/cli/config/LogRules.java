@@ -45,8 +45,7 @@ final class LogRules {
     };
   }
 
-  /// `systemd/journal` means standard error, because the journal collects what a service writes
-  /// there.
+  /// `systemd/journal` maps to stderr, which the journal captures.
   private static List<LogConfig.LogOutput> outputs(List<String> words) throws Refusal {
     if (words.contains("default") && words.size() > 1) {
       throw Refusal.invalid("multi logoutput for \"default\" is not supported yet");
@@ -82,7 +81,7 @@ final class LogRules {
     return Optional.of(rotation(settings.text("log-rotation-config-json")));
   }
 
-  /// Reads a rule in JSON, which is a subset of YAML.
+  /// Parses the rotation config. JSON is a subset of YAML, so the YAML parser is used.
   private static LogConfig.LogRotation rotation(String json) throws Refusal {
     Object tree;
     try {

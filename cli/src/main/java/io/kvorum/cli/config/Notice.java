@@ -2,17 +2,17 @@ package io.kvorum.cli.config;
 
 import java.util.List;
 
-/// A message to log as soon as logging is set up: a constant text with its data.
+/// A structured log message that is deferred until logging has been configured.
 public record Notice(Severity severity, String message, List<Field> fields) {
 
-  /// How serious the message is. After a `FATAL` one, the process exits.
+  /// The log level. The process exits after a `FATAL` message.
   public enum Severity {
     INFO,
     WARN,
     FATAL
   }
 
-  /// One key with its value.
+  /// A structured log field.
   public record Field(String key, String value) {}
 
   public Notice {

@@ -1,7 +1,7 @@
 package io.kvorum.cli.config;
 
-/// Thrown for settings that cannot be used. It does not leave this package: `ServerFlags` turns it
-/// into a [CommandLine.Refuse].
+/// Thrown for an invalid configuration. Never escapes this package: `ServerFlags` converts it to a
+/// [CommandLine.Refuse].
 final class Refusal extends Exception {
   private final Notice notice;
 
@@ -10,8 +10,8 @@ final class Refusal extends Exception {
     this.notice = notice;
   }
 
-  /// For values that do not fit together or are not supported. As in etcd, all of them have the
-  /// same message, and the details are in the field `error`.
+  /// Returns an exception for conflicting or unsupported values. As in etcd, the log message is
+  /// constant and the details go in the `error` field.
   static Refusal invalid(String error) {
     return new Refusal(Notice.invalidFlags(error));
   }

@@ -13,21 +13,21 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Supplier;
 
-/// Reads the settings of the server from the arguments and the `ETCD_*` variables, or only from a
-/// configuration file if there is one. Flags that are not set have their defaults.
+/// Loads the server configuration from command-line flags and `ETCD_*` variables, or exclusively
+/// from a configuration file if one is specified.
 public final class ServerFlags {
   private static final FlagTable TABLE = FlagTable.SERVER;
   private static final List<String> OTHER_PROGRAMS = List.of("gateway", "grpc-proxy");
 
-  /// The JVM puts this character in place of bytes that the encoding of the locale does not know.
+  /// The JVM substitutes this character for bytes that are invalid in the locale's encoding.
   private static final char UNREADABLE = '\uFFFD';
 
-  /// An address that is reserved for documentation. Connecting a datagram socket sends nothing.
+  /// An address reserved for documentation. Connecting a UDP socket to it sends no packets.
   private static final byte[] SOMEWHERE = {(byte) 192, 0, 2, 1};
 
   private ServerFlags() {}
 
-  /// Finds the address of this machine that its default route uses.
+  /// Returns the local address of the default route.
   public static Optional<String> defaultHost() {
     try (DatagramSocket socket = new DatagramSocket()) {
       socket.connect(new InetSocketAddress(InetAddress.getByAddress(SOMEWHERE), 9));
@@ -36,11 +36,11 @@ public final class ServerFlags {
           ? Optional.empty()
           : Optional.of(local.getHostAddress());
     } catch (IOException e) {
-      return Optional.empty(); // there is no route, so `localhost` stays
+      return Optional.empty(); // no default route, so keep `localhost`
     }
   }
 
-  /// Returns the arguments as the log may show them, without passwords.
+  /// Returns the arguments with secrets redacted, for logging.
   public static List<String> withoutSecrets(List<String> arguments) {
     List<String> shown = new ArrayList<>(arguments);
     for (int i = 0; i < shown.size(); i++) {
@@ -59,10 +59,10 @@ public final class ServerFlags {
     return shown;
   }
 
-  /// Returns what the process has to do. Reads the configuration file if one is named.
+  /// Parses the arguments and environment, and the configuration file if one is specified.
   ///
-  /// @param defaultHost finds the address of this machine's default route, and is called at most
-  ///   once; see [#defaultHost()]
+  /// @param defaultHost supplies the local address of the default route and is called at most once;
+  ///   see [#defaultHost()]
   public static CommandLine parse(
       List<String> arguments,
       Map<String, String> environment,
@@ -93,7 +93,8 @@ public final class ServerFlags {
     };
   }
 
-  /// Returns the flag or variable whose value cannot be read. The value itself may be a password.
+  /// Returns the name of the first flag or variable whose value could not be decoded. The value is
+  /// not returned because it could be a password.
   private static Optional<String> unreadable(
       List<String> arguments, Map<String, String> environment) {
     String flag = "the arguments";

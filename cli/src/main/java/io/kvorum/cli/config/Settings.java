@@ -15,8 +15,8 @@ import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/// The values of all flags: those that were given, and the defaults of the others. Every value has
-/// been checked against its kind, so reading one cannot fail.
+/// The value of every flag, either explicitly set or defaulted. Values are already type-checked, so
+/// the accessors cannot fail.
 final class Settings {
   private static final String GATES = "feature-gates";
 
@@ -28,11 +28,11 @@ final class Settings {
     this.given = Collections.unmodifiableNavigableMap(given);
   }
 
-  /// Returns the settings for the values in `given`. Values of old names count for their
-  /// successors, unless these are given, too.
+  /// Resolves the values in `given`. A deprecated alias sets its replacement, unless the
+  /// replacement is also set.
   ///
-  /// @param notices gets a warning for each flag that has no effect or an old name
-  /// @throws Refusal if a flag is given that only exists to be refused
+  /// @param notices collects a warning for each ignored or deprecated flag
+  /// @throws Refusal if an unsupported flag is set
   static Settings of(Map<String, String> given, FlagTable table, List<Notice> notices)
       throws Refusal {
     NavigableMap<String, String> counting = new TreeMap<>();
@@ -105,7 +105,7 @@ final class Settings {
     return Flag.Kind.parseBool(text(name)).orElseThrow();
   }
 
-  /// Returns a number; one that is too large for a `long` becomes the largest `long`.
+  /// Returns an integer value, saturating at [Long#MAX_VALUE].
   long number(String name) {
     BigInteger value = Flag.Kind.integer(text(name)).orElseThrow();
     return value.min(BigInteger.valueOf(Long.MAX_VALUE)).longValue();
@@ -136,14 +136,14 @@ final class Settings {
     return urls.stream().map(url -> URI.create(url.text())).toList();
   }
 
-  /// Returns the file that a flag names, if it is set.
+  /// Returns the flag's value as a path, if it is set.
   Optional<Path> file(String name) throws Refusal {
     return text(name).isEmpty() ? Optional.empty() : Optional.of(path(name, text(name)));
   }
 
   record KeyPair(Path certificate, Path key) {}
 
-  /// Returns the certificate and the key that two flags name. Either both or none must be set.
+  /// Returns the certificate and key files from two flags, which must be set together.
   Optional<KeyPair> keyPair(String certificate, String key) throws Refusal {
     Optional<Path> certificateFile = file(certificate);
     Optional<Path> keyFile = file(key);
@@ -153,8 +153,8 @@ final class Settings {
     return certificateFile.map(file -> new KeyPair(file, keyFile.orElseThrow()));
   }
 
-  /// Turns `text`, the value of the flag `name`, into a path. The names of files can only have
-  /// characters that the encoding of the locale knows.
+  /// Converts `text`, the value of flag `name`, to a path. File names are limited to the characters
+  /// in the locale's encoding.
   static Path path(String name, String text) throws Refusal {
     try {
       return Path.of(text);
@@ -165,7 +165,7 @@ final class Settings {
     }
   }
 
-  /// Returns the parts of a comma-separated value; an empty value has none.
+  /// Splits a comma-separated value. An empty value yields an empty list.
   List<String> list(String name) {
     return Arrays.stream(text(name).split(",", -1))
         .map(String::strip)

@@ -3,7 +3,7 @@ package io.kvorum.cli.config;
 import java.util.Locale;
 import java.util.Optional;
 
-/// The texts of `--help` and `--version`.
+/// Renders the `--help` and `--version` output.
 final class Usage {
   static final String LINE =
       """
@@ -22,7 +22,7 @@ final class Usage {
           Start a member with the settings of a file. Note that if a configuration file is provided, other command line flags and environment variables will be ignored.
       """;
 
-  /// The version in the manifest of the jar. Classes that run without a jar have none.
+  /// The version from the JAR manifest, which is absent when not running from a JAR.
   private static final String REVISION =
       Optional.ofNullable(Usage.class.getPackage().getImplementationVersion())
           .orElse("Not provided");
@@ -41,7 +41,7 @@ final class Usage {
     return text.toString();
   }
 
-  /// Old names get a single line, because they only lead to other flags.
+  /// Deprecated aliases get a single line that points to their replacement.
   private static void append(StringBuilder text, Flag flag) {
     String fate =
         switch (flag.policy()) {
@@ -60,7 +60,7 @@ final class Usage {
     text.append(fate.isEmpty() ? "" : " ").append(fate).append('\n');
   }
 
-  /// Returns four lines. Tools parse the first one.
+  /// Returns four lines, the first of which is parsed by tools.
   static String version(String etcdVersion) {
     return """
         etcd Version: %s

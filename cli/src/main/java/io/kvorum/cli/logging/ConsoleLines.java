@@ -9,8 +9,8 @@ import java.io.StringWriter;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 
-/// Writes log lines for people: time, level, caller, message and, if there are any, the fields as
-/// JSON. Tabs separate them.
+/// Encodes log events as human-readable, tab-separated lines: time, level, caller, message, and any
+/// fields as JSON.
 final class ConsoleLines extends EncoderBase<ILoggingEvent> {
   private static final byte[] NOTHING = {};
 

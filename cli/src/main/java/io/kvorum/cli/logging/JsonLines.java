@@ -8,8 +8,8 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 
-/// Writes one JSON object per line: `level`, `ts`, `logger` (only for libraries), `caller`, `msg`,
-/// the fields in the order in which they were added, and `stacktrace`.
+/// Encodes log events as one JSON object per line: `level`, `ts`, `logger` (third-party loggers
+/// only), `caller`, `msg`, the fields in insertion order, and `stacktrace`.
 final class JsonLines extends EncoderBase<ILoggingEvent> {
   private static final byte[] NOTHING = {};
 

@@ -19,15 +19,15 @@ public record LogConfig(
         LogLevel.INFO, LogFormat.JSON, List.of(new LogOutput.StandardError()), Optional.empty());
   }
 
-  /// When a log file is replaced by a new one, and how long the old ones are kept.
+  /// Log rotation and retention settings.
   ///
-  /// @param maxMegabytes size at which the file is replaced
-  /// @param maxAgeDays age at which an old file is deleted; 0 means never
-  /// @param maxBackups how many old files are kept; 0 means all
+  /// @param maxMegabytes the size at which the file is rotated
+  /// @param maxAgeDays the age at which rotated files are deleted; 0 for no limit
+  /// @param maxBackups the number of rotated files to retain; 0 for no limit
   public record LogRotation(
       int maxMegabytes, int maxAgeDays, int maxBackups, boolean localTime, boolean compress) {}
 
-  /// The lowest level that is written. etcd's `panic` and `fatal` are `ERROR` here.
+  /// The minimum level to log. etcd's `panic` and `fatal` map to `ERROR`.
   public enum LogLevel {
     DEBUG,
     INFO,
@@ -40,7 +40,7 @@ public record LogConfig(
     CONSOLE
   }
 
-  /// A destination of log lines. If there is none (`/dev/null`), all lines are dropped.
+  /// A log destination. With no outputs (`/dev/null`), all logs are discarded.
   public sealed interface LogOutput {
     record StandardError() implements LogOutput {}
 

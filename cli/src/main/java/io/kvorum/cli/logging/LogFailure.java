@@ -1,6 +1,6 @@
 package io.kvorum.cli.logging;
 
-/// A log file cannot be written. The message tells the operator which one, and why.
+/// Thrown if a log file is not writable. The message names the file and the cause.
 public final class LogFailure extends Exception {
   LogFailure(String message, Throwable cause) {
     super(message, cause);

@@ -16,9 +16,9 @@ import java.util.Locale;
 import java.util.Optional;
 import org.slf4j.event.KeyValuePair;
 
-/// The content of a log line, whatever its format.
+/// The format-independent content of a log line.
 ///
-/// @param logger the name of the logger, only for lines of libraries; our own lines are identified
+/// @param logger the logger name, for third-party loggers only; Kvorum's own lines are identified
 ///   by `caller`
 record LogLine(
     String level,
@@ -31,7 +31,7 @@ record LogLine(
       DateTimeFormatter.ofPattern("yyyy-MM-dd'T'HH:mm:ss.SSSSSSX", Locale.ROOT)
           .withZone(ZoneOffset.UTC);
 
-  /// Messages and fields may quote a client's input, and a line must not grow with it.
+  /// Messages and fields can quote client input, so their length must be bounded.
   private static final int MAX_TEXT_CHARS = 2 << 10;
 
   private static final int MAX_STACK_TRACE_CHARS = 32 << 10;
@@ -43,7 +43,7 @@ record LogLine(
     fields = List.copyOf(fields);
   }
 
-  /// One key with its value: a boolean, a number, a text, or a list of texts.
+  /// A structured field. The value is a boolean, number, string or list of strings.
   record Field(String key, Object value) {}
 
   static LogLine of(ILoggingEvent event) {

@@ -6,9 +6,9 @@ import ch.qos.logback.core.spi.FilterReply;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/// Drops log lines that repeat too often, so that they do not fill the disk: after 100 lines with
-/// the same message in one second, it writes only every 100th. Messages are constant texts, so
-/// there are few different ones.
+/// Samples repetitive log lines so that they cannot fill the disk: after 100 occurrences of a
+/// message within a second, only every 100th is logged. Messages are constants, so their
+/// cardinality is low.
 final class LogSampling extends Filter<ILoggingEvent> {
   private static final int PER_SECOND = 100;
   private static final int MAX_MESSAGES = 1_000;

@@ -22,22 +22,22 @@ import java.util.Optional;
 import org.slf4j.LoggerFactory;
 import org.slf4j.bridge.SLF4JBridgeHandler;
 
-/// Sets up where log lines go and which format they have (`--log-outputs`, `--log-format`,
-/// `--log-level`, rotation). Replaces any earlier setup. Called by the thread `main`.
+/// Configures log outputs, format, level and rotation (`--log-outputs`, `--log-format`,
+/// `--log-level`), replacing any previous configuration. Called on the main thread.
 public final class LogSetup {
-  /// Our own loggers. Only they follow `--log-level`: of the lines of libraries, operators get
-  /// warnings and errors.
+  /// `--log-level` applies only to Kvorum's own loggers. Third-party loggers stay at WARN.
   private static final String OWN = "io.kvorum";
 
-  /// gRPC's transport warns when clients do ordinary things, such as cancelling a stream that is
-  /// being written. So only its errors are logged.
+  /// gRPC's transport warns about normal client behavior, such as canceling a stream during a
+  /// write, so only its errors are logged.
   private static final String CLIENT_STREAMS = "io.grpc.netty";
 
   private LogSetup() {}
 
-  /// Sets up all logging of the process, including that through `java.util.logging`.
+  /// Configures logging for the whole process, including `java.util.logging`.
   ///
-  /// @throws LogFailure if a log file cannot be written; the earlier setup is then still in place
+  /// @throws LogFailure if a log file is not writable, in which case the previous configuration is
+  ///   unchanged
   public static void apply(LogConfig logging) throws LogFailure {
     for (LogOutput output : logging.outputs()) {
       if (output instanceof LogOutput.File(var path)) {
@@ -71,7 +71,7 @@ public final class LogSetup {
     SLF4JBridgeHandler.install();
   }
 
-  /// Checks the file here, because Logback would drop the lines without an error.
+  /// Fails fast, because Logback would silently drop the output.
   private static void requireWritable(Path path) throws LogFailure {
     try {
       createIfMissing(path);
@@ -80,7 +80,7 @@ public final class LogSetup {
     }
   }
 
-  /// Creates a log file before Logback does, which would leave its mode to the umask.
+  /// Creates the file ahead of Logback, which would leave its permissions to the umask.
   private static void createIfMissing(Path path) throws IOException {
     Path folder = path.toAbsolutePath().getParent();
     if (folder != null) {

@@ -1,8 +1,8 @@
-/// Writes log lines: one JSON object per line, as etcd's operators and tests expect, or text
-/// separated by tabs for people.
+/// Log output: one JSON object per line, as etcd operators and tests expect, or tab-separated text
+/// for humans.
 ///
-/// All code logs through SLF4J, and only this package uses Logback.
-/// [io.kvorum.cli.logging.LogSetup] sets it up once, before a member starts.
+/// All code logs through SLF4J; only this package depends on Logback.
+/// [io.kvorum.server.logging.LogSetup] configures it once, before the member starts.
 @NullMarked
 package io.kvorum.cli.logging;
 

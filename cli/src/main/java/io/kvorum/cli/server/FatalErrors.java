@@ -14,19 +14,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.spi.LoggingEventBuilder;
 
-/// Ends the process when its member has failed: an invariant was broken, a write or sync failed, or
-/// an error escaped from a thread that owns state. It logs the cause and halts without shutdown
-/// hooks, because after such a failure nothing may be sent, acknowledged or written any more.
+/// Halts the process on a fatal error: an invariant violation, a failed write or fsync, or an
+/// uncaught exception on a thread that owns state. It logs the cause and skips shutdown hooks,
+/// because nothing must be sent, acknowledged or written after such a failure.
 final class FatalErrors implements Thread.UncaughtExceptionHandler {
   private static final Logger log = LoggerFactory.getLogger(FatalErrors.class);
 
-  /// The program has an error, for example a broken invariant.
+  /// An internal error, such as an invariant violation.
   static final int EXIT_BROKEN_PROGRAM = 70;
 
-  /// The log or the database could not be read, written or synced (raft-W8: never retried).
+  /// A read, write or fsync of the log or the database failed (raft-W8: never retried).
   static final int EXIT_BROKEN_STORAGE = 74;
 
-  /// The cluster uses a feature that this version of the program does not know.
+  /// The cluster uses a feature that this build does not support.
   static final int EXIT_OUTDATED_PROGRAM = 78;
 
   private static final String REPLACE =
@@ -45,8 +45,8 @@ final class FatalErrors implements Thread.UncaughtExceptionHandler {
     return new FatalErrors(Runtime.getRuntime()::halt);
   }
 
-  /// Logs the cause and halts the process. In tests, where `halt` returns, later calls do nothing:
-  /// only the first cause counts.
+  /// Logs the cause and halts the process. In tests, where `halt` returns, subsequent calls are
+  /// ignored.
   void stop(Throwable cause) {
     if (!halted.compareAndSet(false, true)) {
       return;
@@ -61,11 +61,11 @@ final class FatalErrors implements Thread.UncaughtExceptionHandler {
           .setCause(cause)
           .log(
               switch (status) {
-                case EXIT_BROKEN_STORAGE -> "storage failed, the member stops";
+                case EXIT_BROKEN_STORAGE -> "storage failure; stopping member";
                 case EXIT_OUTDATED_PROGRAM ->
-                    "the cluster uses features of a newer version, the member stops;"
-                        + " start that version";
-                default -> "the program failed, the member stops";
+                    "the cluster uses features of a newer version; stopping member;"
+                        + " upgrade it to that version";
+                default -> "internal error; stopping member";
               });
     } finally {
       halt.accept(status);
@@ -94,7 +94,7 @@ final class FatalErrors implements Thread.UncaughtExceptionHandler {
     return false;
   }
 
-  /// Whether a start failed because the log or the database is damaged or cannot be accessed.
+  /// Returns whether startup failed because the log or the database is corrupt or inaccessible.
   static boolean isBrokenStorage(StartFailure failure) {
     for (Throwable at = failure; at != null; at = at.getCause()) {
       if (at instanceof StoreUnusable store) {
@@ -108,7 +108,7 @@ final class FatalErrors implements Thread.UncaughtExceptionHandler {
     return false;
   }
 
-  /// What an operator has to do about a storage error.
+  /// Returns the recommended operator action for a storage error.
   static String remedyFor(Throwable cause) {
     for (Throwable at = cause; at != null; at = at.getCause()) {
       if (isDamagedLog(at) || at instanceof LogRolledBack) {
@@ -118,7 +118,7 @@ final class FatalErrors implements Thread.UncaughtExceptionHandler {
     return switch (StorageFailure.kindOf(cause)) {
       case DAMAGED -> REPLACE;
       case DISK_FULL -> "free some disk space, and start the member again";
-      case TOO_MANY_OPEN_FILES -> "raise the limit of open files, and start the member again";
+      case TOO_MANY_OPEN_FILES -> "raise the open file limit and restart the member";
       case DEVICE ->
           "check the disk and the file's permissions, and start the member again; if the error"
               + " persists, "

@@ -10,15 +10,15 @@ import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Halts a JVM that does almost nothing but collect garbage (decision 41).
+/// Halts the JVM when it spends nearly all of its time in garbage collection (decision 41).
 ///
-/// The serial collector has no overhead limit: as long as each full collection frees a few bytes,
-/// it never throws `OutOfMemoryError`, and the member stays frozen instead of being restarted.
+/// The serial collector has no GC overhead limit: as long as each full collection frees a few
+/// bytes, it never throws `OutOfMemoryError`, and the member hangs instead of being restarted.
 ///
-/// The watchdog counts samples, not time. A process that is suspended during a collection reports
-/// one very long pause, which is only one sample. A busy host stretches pauses too, but does not
-/// fill the heap. It belongs to the program, because a [Member] never ends its JVM. Owned by the
-/// thread `gc-watchdog`, which does not allocate while it samples.
+/// The watchdog counts samples rather than elapsed time, so a process suspended during a collection
+/// contributes only one bad sample, however long the pause. A busy host also lengthens pauses, but
+/// does not fill the heap. The watchdog is started by [Main] because a [Member] never exits the
+/// JVM. Confined to the `gc-watchdog` thread, which does not allocate while sampling.
 final class GcWatchdog {
   private static final Logger log = LoggerFactory.getLogger(GcWatchdog.class);
 
@@ -26,17 +26,17 @@ final class GcWatchdog {
   private static final double MAX_GC_SHARE = 0.9;
   private static final double FULL_HEAP_SHARE = 0.75;
 
-  /// By how many the bad samples must outnumber the good ones.
+  /// The excess of bad samples over good ones that triggers a halt.
   private static final int MAX_STRIKES = 10;
 
-  /// Heap that is released before the log line is written, so that writing it can make progress.
+  /// Heap headroom, released just before logging so that the log call can allocate.
   private static final int RESERVE_BYTES = 1 << 20;
 
   private int strikes;
 
-  /// Starts the thread.
+  /// Starts the watchdog thread.
   ///
-  /// @param halt ends the process with the given status
+  /// @param halt halts the process with the given exit status
   static void start(LongSupplier nanoClock, IntConsumer halt) {
     Thread.ofPlatform()
         .name("gc-watchdog")
@@ -50,7 +50,7 @@ final class GcWatchdog {
                     .addKeyValue("remedy", "give the member more memory, or reduce its load")
                     .addKeyValue("status", FatalErrors.EXIT_BROKEN_PROGRAM)
                     .log(
-                        "the heap is full and garbage collection takes all time, the member stops");
+                        "the heap is full and the JVM is thrashing in garbage collection; stopping member");
               } finally {
                 halt.accept(FatalErrors.EXIT_BROKEN_PROGRAM);
               }
@@ -67,7 +67,7 @@ final class GcWatchdog {
   }
 
   private void sampleUntilThrashing(LongSupplier nanoClock) {
-    LockSupport.parkNanos(SAMPLE_NANOS); // keeps the loading of JMX out of the member's start
+    LockSupport.parkNanos(SAMPLE_NANOS); // keeps JMX class loading off the startup path
     GarbageCollectorMXBean[] collectors =
         ManagementFactory.getGarbageCollectorMXBeans().stream()
             .filter(collector -> !collector.getName().endsWith("Cycles")) // concurrent, no pauses
@@ -97,10 +97,10 @@ final class GcWatchdog {
     return TimeUnit.MILLISECONDS.toNanos(millis);
   }
 
-  /// Records a sample, and returns whether the JVM is thrashing.
+  /// Records a sample and returns whether the JVM is thrashing.
   ///
-  /// @param gcShare the share of the time since the last sample that collections took
-  /// @param heapShare the share of the maximum heap that is in use
+  /// @param gcShare the fraction of time spent in GC since the previous sample
+  /// @param heapShare the fraction of the maximum heap in use
   boolean sample(double gcShare, double heapShare) {
     boolean isBad = gcShare >= MAX_GC_SHARE && heapShare >= FULL_HEAP_SHARE;
     strikes = isBad ? strikes + 1 : Math.max(0, strikes - 1);

@@ -5,20 +5,19 @@ package io.kvorum.cli.server;
 final class NettyProperties {
   private static final String BOUND = "io.netty.maxDirectMemory";
 
-  /// The property that keeps Netty from pooling buffers above 16 KiB. Netty would set it even for a
-  /// member's default heap, where zeroing new buffers makes large responses noticeably slower.
+  /// Stops Netty from pooling buffers above 16 KiB. Netty would enable it even at a member's
+  /// default heap size, where zeroing new buffers noticeably slows large responses.
   private static final String LOW_MEMORY = "io.netty.allocator.lowMemory";
 
-  /// A member with a smaller heap has less than 1 GiB in all. It cannot afford the large chunks
-  /// that the pool retains after a burst, outside of any budget.
+  /// A member with a smaller heap has less than 1 GiB in total, and cannot afford the large chunks
+  /// that the pool retains after a burst, outside any budget.
   private static final long POOLING_HEAP_BYTES = 240L << 20;
 
-  /// The property for events about each buffer in Java's flight recorder. Loading their classes
-  /// takes a tenth of a second of the first request.
+  /// Controls per-buffer JFR events. Loading their classes delays the first request.
   private static final String EVENTS = "io.netty.jfr.enabled";
 
-  /// The property for leak detection, which records a stack trace for one buffer in 128. Tests that
-  /// run members in their own JVM keep it.
+  /// Controls leak detection, which records a stack trace for 1 in 128 buffers. It stays enabled in
+  /// tests that run members in-process.
   private static final String LEAK_DETECTION = "io.netty.leakDetection.level";
 
   private NettyProperties() {}

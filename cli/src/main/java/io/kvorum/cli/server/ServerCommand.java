@@ -26,7 +26,7 @@ import org.slf4j.spi.LoggingEventBuilder;
 public final class ServerCommand {
   private static final Logger log = LoggerFactory.getLogger(ServerCommand.class);
 
-  /// How long a shutdown may take in addition to the request timeout, for which calls are drained.
+  /// Extra time allowed for shutdown on top of the request timeout, during which calls are drained.
   private static final Duration SHUTDOWN_GRACE = Duration.ofSeconds(10);
 
   private ServerCommand() {}
@@ -109,8 +109,8 @@ public final class ServerCommand {
     ServiceManager.tellReady(System.getenv());
   }
 
-  /// Closes the member, but lets the process exit after `timeout`: closing waits for the disk,
-  /// which may never respond. Exiting early is as safe as a crash.
+  /// Closes the member, waiting at most `timeout`, because closing can block indefinitely on a
+  /// stalled disk. Exiting early is as safe as a crash.
   private static void close(KvorumServer server, Duration timeout) {
     try {
       if (!Thread.ofPlatform().name("close").start(server::close).join(timeout)) {

@@ -9,15 +9,15 @@ import java.util.Map;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Notifies the service manager that has started this process and waits until it serves. That is
-/// systemd with `Type=notify`, or another one with the same protocol (`sd_notify(3)`).
+/// Sends the readiness notification to systemd (`Type=notify`) or any other service manager that
+/// implements `sd_notify(3)`.
 final class ServiceManager {
   private static final Logger log = LoggerFactory.getLogger(ServiceManager.class);
 
   private ServiceManager() {}
 
-  /// Reports that the member serves, if the environment names a socket for that. Netty's native
-  /// code sends the message, because the JDK cannot send datagrams to a Unix domain socket.
+  /// Reports readiness if `NOTIFY_SOCKET` is set. Uses Netty's native transport, because the JDK
+  /// cannot send datagrams to a Unix domain socket.
   static void tellReady(Map<String, String> environment) {
     String socket = environment.get("NOTIFY_SOCKET");
     if (socket == null || socket.isEmpty()) {
@@ -36,7 +36,7 @@ final class ServiceManager {
   private static void send(String state, String path) throws IOException {
     byte[] address = path.getBytes(StandardCharsets.UTF_8);
     if (address[0] == '@') {
-      address[0] = 0; // an abstract socket, which is no file
+      address[0] = 0; // abstract namespace socket
     }
     byte[] text = state.getBytes(StandardCharsets.UTF_8);
     ByteBuffer message = ByteBuffer.allocateDirect(text.length).put(text);

@@ -32,21 +32,21 @@ import java.util.Optional;
 import javax.net.ssl.HttpsURLConnection;
 import javax.net.ssl.SSLContext;
 
-/// The training run that fills the JVM's start-up cache, when the launcher is built. Like a user's
-/// process, it founds a cluster in the given directory and serves clients for some seconds. Then it
-/// restores a backup, adds a learner and sends it a snapshot. The JVM records which classes all of
-/// them load, and which code is worth compiling.
+/// The training run that populates the JVM's startup cache when the launcher is built. It
+/// bootstraps a cluster in the given directory and serves clients for a few seconds, then restores
+/// a backup, adds a learner and sends it a snapshot. The JVM records the loaded classes and the hot
+/// methods.
 ///
-/// The first argument is the directory. The others are the command line of a client, which finds
-/// the address of the first member in `ETCDCTL_ENDPOINTS`: this trains `kvorum ctl` as well.
+/// The first argument is the directory. The remaining ones are a client command line, run with
+/// `ETCDCTL_ENDPOINTS` set to the first member's address, so that `kvorum ctl` is trained as well.
 public final class StartUpTraining {
   private static final File NOTHING = new File("/dev/null");
-  private static final int KEPT_ENTRIES = 10; // too few for the learner: it needs a snapshot
+  private static final int KEPT_ENTRIES = 10; // small enough that the learner needs a snapshot
 
   private StartUpTraining() {}
 
   public static void main(String[] arguments) throws Exception {
-    // Otherwise, the members would keep running after a failure, and the build would hang.
+    // Otherwise the members would keep running after a failure and hang the build.
     Thread.currentThread().setUncaughtExceptionHandler(FatalErrors.ofProcess());
     Path directory = Path.of(arguments[0]);
     Place first = Place.in(directory, "first");
@@ -55,7 +55,7 @@ public final class StartUpTraining {
     flags.add("--listen-client-urls=" + first.url() + "," + encrypted);
     flags.add("--auto-tls");
     ServerCommand.main(flags.toArray(String[]::new));
-    var _ = ServerFlags.defaultHost(); // a member that starts without flags calls it as well
+    var _ = ServerFlags.defaultHost(); // also called by a member started without flags
     askOverHttp(first.url());
     trustAnyServer();
     askOverHttp(encrypted);
@@ -146,7 +146,7 @@ public final class StartUpTraining {
     if (ServerFlags.parse(flags, Map.of(), Optional::empty) instanceof CommandLine.Run run) {
       return run.builder().onFailure(FatalErrors.ofProcess()::stop).start();
     }
-    throw new IllegalStateException("refused: " + flags);
+    throw new IllegalStateException("invalid flags: " + flags);
   }
 
   private static void trustAnyServer() throws GeneralSecurityException {
@@ -155,7 +155,7 @@ public final class StartUpTraining {
     HttpsURLConnection.setDefaultSSLSocketFactory(context.getSocketFactory());
   }
 
-  /// Requests the HTTP pages. It ignores the status codes, because a learner is not ready.
+  /// Requests the HTTP endpoints. Status codes are ignored because a learner reports not ready.
   private static void askOverHttp(String url) throws IOException {
     for (String path : List.of("/health", "/readyz", "/version", "/metrics")) {
       var _ =

@@ -18,9 +18,9 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/// The clients of [StartUpTraining]. Many of them put, read and compare keys at the same time; then
-/// a lease with many keys is revoked. They run in a process of their own: otherwise the JVM would
-/// record how a client uses gRPC, and not only how a member does.
+/// The client workload for [StartUpTraining]: concurrent puts, reads and compare-and-swap
+/// transactions, followed by revoking a lease with many keys. It runs in a separate process so that
+/// client-side gRPC usage does not pollute the server's profile.
 final class TrainingLoad {
   private static final long NANOS = 5_000_000_000L;
   private static final int CONNECTIONS = 4;
@@ -34,7 +34,7 @@ final class TrainingLoad {
 
   private TrainingLoad() {}
 
-  /// The command line that runs these clients against the member at `authority`.
+  /// Returns the command line that runs this workload against the member at `authority`.
   static List<String> command(String authority) {
     return List.of(
         Path.of(System.getProperty("java.home"), "bin", "java").toString(),

@@ -5,7 +5,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 
-/// Reports how far a restore is, if it takes longer than a few seconds.
+/// Prints the progress of a restore that takes longer than a few seconds.
 final class RestoreProgress implements LongConsumer {
   private static final long INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(3);
 
@@ -14,7 +14,7 @@ final class RestoreProgress implements LongConsumer {
   private final PrintStream output;
   private long reportedNanos;
 
-  /// @param totalBytes the size of the file, of which a part may be unused
+  /// @param totalBytes the file size, which may include unused space
   RestoreProgress(long totalBytes, LongSupplier nanoClock, PrintStream output) {
     this.totalBytes = totalBytes;
     this.nanoClock = nanoClock;
@@ -22,7 +22,7 @@ final class RestoreProgress implements LongConsumer {
     this.reportedNanos = nanoClock.getAsLong();
   }
 
-  /// @param bytes how much was restored
+  /// @param bytes the number of bytes restored so far
   @Override
   public void accept(long bytes) {
     long nowNanos = nanoClock.getAsLong();

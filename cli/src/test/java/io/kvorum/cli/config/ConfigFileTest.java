@@ -15,7 +15,7 @@ import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// The rules for the configuration file in spec/operations.md §1.1.
+/// Tests configuration file parsing (spec/operations.md §1.1).
 class ConfigFileTest {
   @TempDir Path directory;
 

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/// The flags with which a new member finds its cluster (spec/operations.md §1.3, §5.3).
+/// Tests the discovery flags (spec/operations.md §1.3, §5.3).
 class DiscoveryRulesTest {
   @Test
   void severalWaysToFindTheCluster_parsed_refuseTheStart() {
@@ -173,7 +173,7 @@ class DiscoveryRulesTest {
     assertThat(refusal(Map.of(), all.toArray(String[]::new))).isEqualTo(error);
   }
 
-  /// The first line of the log shows the arguments.
+  /// The first log line includes the arguments.
   @Test
   void secrets_givenByFlags_areNotLogged() {
     List<String> shown =
@@ -184,7 +184,7 @@ class DiscoveryRulesTest {
         .containsExactly("--join=a:1", "--join-user=***", "-join-password", "***", "--v");
   }
 
-  /// Log lines show which variables are in use.
+  /// The environment variables in use are logged.
   @Test
   void secrets_givenByVariables_areNotLogged() {
     Map<String, String> variables =

@@ -13,11 +13,11 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
-/// The help of the server and the tables of spec/operations.md §1 are made from the [FlagTable].
+/// Checks that the server's help and the tables in spec/operations.md §1 match [FlagTable].
 class FlagTableTest {
   private static final Path PAGE = Path.of("..", "docs", "spec", "operations.md");
 
-  /// Gets the page as it should be. If the test fails, copy it to `docs/spec`.
+  /// The regenerated document. If the test fails, copy it to `docs/spec`.
   private static final Path MADE = Path.of("target", "operations.md");
 
   @Test
@@ -50,7 +50,7 @@ class FlagTableTest {
     return page.substring(0, table.end(1)) + rows(flags) + page.substring(table.end());
   }
 
-  /// Returns one row for each flag. Neighbours that differ only in their names share a row.
+  /// Returns one row per flag. Adjacent flags that differ only by name share a row.
   private static String rows(List<Flag> flags) {
     StringBuilder rows = new StringBuilder();
     List<String> names = new ArrayList<>();

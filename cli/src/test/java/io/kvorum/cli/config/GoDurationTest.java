@@ -7,7 +7,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// The rules for durations in spec/operations.md §1.1.
+/// Tests the duration syntax (spec/operations.md §1.1).
 class GoDurationTest {
 
   @ParameterizedTest

@@ -33,7 +33,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// The rules for flags and environment variables in spec/operations.md §1.1–§1.6, §5.15.
+/// Tests flag and environment variable parsing (spec/operations.md §1.1–§1.6, §5.15).
 class ServerFlagsTest {
   @Test
   void requestSizeTooLargeForTheHeap_parsed_isRefusedWithTheLimit() {
@@ -241,7 +241,7 @@ class ServerFlagsTest {
         "--auth-token=jwt,sign-method=none|auth: invalid auth signature method",
         "--discovery=http://example.com/t|--discovery is refused: this service is gone, use"
             + " --discovery-token and --discovery-endpoints",
-        "--discovery-srv=a/b|--discovery-srv is no domain name: a/b",
+        "--discovery-srv=a/b|--discovery-srv is not a valid domain name: a/b",
         "--discovery-token=t|both --discovery-token and --discovery-endpoints must be set",
         "--discovery-endpoints=a:1|both --discovery-token and --discovery-endpoints must be set",
         "--discovery-fallback=proxy|v2 proxy is not supported: --discovery-fallback=proxy",

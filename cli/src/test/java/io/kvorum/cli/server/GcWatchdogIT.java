@@ -54,13 +54,13 @@ class GcWatchdogIT {
 
     try {
       assertThat(process.waitFor()).isEqualTo(FatalErrors.EXIT_BROKEN_PROGRAM);
-      assertThat(output).content().contains("garbage collection takes all time");
+      assertThat(output).content().contains("the JVM is thrashing in garbage collection");
     } finally {
       process.destroyForcibly();
     }
   }
 
-  /// Runs a member, and leaks memory until every few allocations need a full collection.
+  /// Runs a member and leaks memory until a full GC is needed every few allocations.
   static final class Leak {
     private static final long FREE_BYTES = 2 << 20;
 

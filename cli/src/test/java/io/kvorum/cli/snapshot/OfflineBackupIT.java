@@ -18,7 +18,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// `kvorum snapshot save --data-dir`, which reads the directory of a stopped member.
+/// Tests `kvorum snapshot save --data-dir`, which reads a stopped member's directory.
 class OfflineBackupIT {
   @TempDir private Path directory;
 

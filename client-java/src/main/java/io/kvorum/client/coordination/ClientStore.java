@@ -18,7 +18,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 
-/// The store of a cluster. Its turns run on the client's executor.
+/// A [Store] backed by a [Client]. Serial tasks run on the client's executor.
 final class ClientStore implements Store {
   private final Client client;
   private final SynchronizationContext turns =
@@ -64,7 +64,7 @@ final class ClientStore implements Store {
     return first;
   }
 
-  /// The client itself has already repeated the request until its time limit, if that was safe.
+  /// The client has already retried the request until its deadline, if that was safe.
   @Override
   public boolean mayPass(Throwable failure) {
     return failure instanceof ClientException known

@@ -13,11 +13,10 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/// A lock that a [Session] has, or an election that it has won. Ends when it is closed, or with the
-/// session.
+/// A lock or leadership held by a [Session]. Released when it is closed or the session terminates.
 ///
-/// The application gets this object when the lock is held. Before that, it is the session's place
-/// in the queue. Its state belongs to the session's turns.
+/// The application receives this handle once the lock is acquired. Until then, it represents the
+/// session's position in the queue. State is confined to the session's serial executor.
 public final class Hold implements AutoCloseable {
   private final Session session;
   private final ByteString name;
@@ -25,13 +24,13 @@ public final class Hold implements AutoCloseable {
   private final CompletableFuture<Hold> turn;
   private final CompletableFuture<LostException> lost = new CompletableFuture<>();
   private final Steps steps;
-  private volatile @Nullable QueuedKey queued; // null until the key is in the queue
+  private volatile @Nullable QueuedKey queued; // null until the key is enqueued
   private volatile boolean isOver;
   private int attemptsToEnter;
 
-  /// @param key a key that no other hold uses
-  /// @param turn completes when the lock is held. If it is cancelled or completed by others, the
-  ///   session leaves the queue
+  /// @param key a key that no other handle uses
+  /// @param turn completes when the lock is acquired. Canceling or completing it externally removes
+  ///   the key from the queue
   Hold(Session session, ByteString name, ByteString key, CompletableFuture<Hold> turn) {
     this.session = session;
     this.name = name;
@@ -47,17 +46,17 @@ public final class Hold implements AutoCloseable {
             });
   }
 
-  /// The fencing token: a number that is higher than those of all earlier holders of the lock.
+  /// The fencing token, which is greater than that of every previous holder.
   public long token() {
     return held().createRevision();
   }
 
-  /// The key that exists as long as the lock is held.
+  /// The key that exists while the lock is held.
   public ByteString key() {
     return key;
   }
 
-  /// A condition for transactions that must only take effect while the lock is held.
+  /// Returns a guard for transactions that must take effect only while the lock is held.
   public Guard guard() {
     return held().guard();
   }
@@ -66,19 +65,19 @@ public final class Hold implements AutoCloseable {
     return Objects.requireNonNull(queued, "not held yet");
   }
 
-  /// Whether nobody else can have the lock at the moment.
+  /// Whether the lock is currently guaranteed to be held.
   public boolean isHeld() {
     return !isOver && session.isAlive();
   }
 
-  /// Completes with the reason if the lock is lost: because the session has ended, or because
-  /// somebody has deleted its key. Never completes if the lock is closed before that.
+  /// Completes with the reason if the lock is lost because the session terminated or the key was
+  /// deleted. Never completes if this handle is closed first.
   public CompletableFuture<LostException> lost() {
     return lost.copy();
   }
 
-  /// Changes the value that others see ([Observation]). Fails with a [LostException] if the lock or
-  /// the election is lost.
+  /// Updates the value that observers see ([Observation]). Fails with [LostException] if the lock
+  /// or leadership has been lost.
   public CompletableFuture<Void> proclaim(ByteString value) {
     return session
         .store()
@@ -91,15 +90,15 @@ public final class Hold implements AutoCloseable {
             });
   }
 
-  /// Lets the next one have the lock. If the cluster does not answer, the request is repeated as
-  /// long as the session lives.
+  /// Releases the lock. If the cluster is unreachable, the request is retried for as long as the
+  /// session is alive.
   @Override
   public void close() {
     isOver = true;
     session.store().turns().execute(this::leave);
   }
 
-  // What follows runs in the session's turns.
+  // The remaining methods run on the session's serial executor.
 
   void enter(ByteString value) {
     Txn entry = QueuedKey.entry(key, value, session.lease());
@@ -135,7 +134,7 @@ public final class Hold implements AutoCloseable {
   }
 
   private void leave() {
-    if (queued != null) { // otherwise, [#entered] calls this again
+    if (queued != null) { // otherwise [#entered] calls this again
       remove();
     }
   }
@@ -149,10 +148,10 @@ public final class Hold implements AutoCloseable {
     steps.next(
         store -> store.txn(removal),
         answer -> removed(answer.getHeader()),
-        why -> {}); // the key may still be there, so no other hold may use it
+        why -> {}); // the key might still exist, so it must not be reused
   }
 
-  /// Whether a request without an answer may still be on its way, and create the key once more.
+  /// Whether an earlier attempt might still be in flight and recreate the key.
   private boolean mayEnterLate() {
     return attemptsToEnter > 1;
   }
@@ -176,7 +175,7 @@ public final class Hold implements AutoCloseable {
     tell(reason);
   }
 
-  /// The session has ended, and the cluster deletes its keys.
+  /// Called when the session terminates. The cluster deletes its keys.
   void sessionEnded(LostException reason) {
     steps.end();
     tell(reason);
@@ -193,7 +192,7 @@ public final class Hold implements AutoCloseable {
             lost.complete(
                 reason instanceof LostException known
                     ? known
-                    : new LostException("nobody knows whether the lock is held", reason));
+                    : new LostException("lock ownership is unknown", reason));
           }
         });
   }

@@ -1,6 +1,6 @@
 package io.kvorum.client.coordination;
 
-/// Says that a lock or an election is lost, or can no longer be won in this [Session].
+/// Signals that a lock or leadership was lost, or can no longer be acquired in this [Session].
 public final class LostException extends RuntimeException {
   private static final long serialVersionUID = 1;
 
@@ -13,6 +13,6 @@ public final class LostException extends RuntimeException {
   }
 
   static LostException ofDeletedKey() {
-    return new LostException("somebody has deleted the key of the lock");
+    return new LostException("the lock key was deleted");
   }
 }

@@ -9,33 +9,33 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/// Tells who leads in an election.
+/// Observes the leader of an election.
 ///
 /// ```java
-/// Observation office = new Observation(client, "office");
+/// LeaderObserver office = new LeaderObserver(client, "office");
 /// while (true) {
 ///   office.next().join().getKvsList().forEach(leader -> connectTo(leader.getValue()));
 /// }
 /// ```
 ///
-/// No leader and no value is left out, however short its time and however late the next one is
-/// asked for: after each change, the leader is read *at the revision of this change*. Only if that
-/// history has been compacted, the newest leader follows.
+/// Every leader and value is reported, however short-lived and however slow the caller, because the
+/// leader is read *at the revision of each change*. If that revision has been compacted, the
+/// observer skips to the current leader.
 public final class Observation {
-  /// The revision that stands for the newest one.
+  /// Selects the current revision.
   private static final long NEWEST = 0;
 
   private final Store store;
   private final ByteString name;
 
-  /// What will show that the last answer is outdated. Empty before the first answer.
+  /// The watch that fires when the last result becomes stale. Empty before the first result.
   private Optional<WatchSpec> change = Optional.empty();
 
   public Observation(Client client, String name) {
     this(new ClientStore(client), ByteString.copyFromUtf8(name));
   }
 
-  /// Like [#Observation(Client, String)], for names that are not text.
+  /// Like [#Observation(Client, String)], for binary names.
   public Observation(Client client, ByteString name) {
     this(new ClientStore(client), name);
   }
@@ -45,11 +45,11 @@ public final class Observation {
     this.name = name;
   }
 
-  /// Returns the leader, with its value: first the current one, and then, as soon as there is one,
-  /// the next leader or value. An answer without a pair means that nobody leads.
+  /// Returns the leader and its value. The first call returns the current leader; later calls wait
+  /// for the next leader or value. An empty response means that there is no leader.
   ///
-  /// Must not be called again before the future has completed. To stop observing, cancel it, and do
-  /// so before closing the client.
+  /// Must not be called again until the future completes. To stop observing, cancel the future
+  /// before closing the client.
   public CompletableFuture<RangeResponse> next() {
     CompletableFuture<RangeResponse> result = new CompletableFuture<>();
     Steps steps = new Steps(store);

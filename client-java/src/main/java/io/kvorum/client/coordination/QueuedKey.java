@@ -18,42 +18,40 @@ import io.kvorum.proto.etcd.TxnResponse;
 import io.kvorum.proto.mvcc.KeyValue;
 import java.util.List;
 
-/// A key in the queue for a lock or an election, and the rules of such queues. Most applications
-/// use [Session] instead, which follows these rules.
+/// A key in the wait queue of a lock or election, and the protocol for such queues. Most
+/// applications should use [Session] instead.
 ///
-/// The queue for the name `n` consists of all keys that begin with `n/`. Who wants the lock creates
-/// a key there, attached to a lease. The oldest key has the lock. Every other one waits until the
-/// key before it is deleted, so a lock that becomes free wakes only one client, and nobody is
-/// overtaken. An election works in the same way, and the value of the oldest key is what the leader
-/// wants to say.
+/// The queue for name `n` consists of all keys with the prefix `n/`. Each contender creates a key
+/// there, attached to a lease. The oldest key holds the lock. Every other contender waits for its
+/// predecessor to be deleted, so the lock is fair and a release wakes only one client. Elections
+/// work the same way, with the oldest key holding the leader's value.
 ///
-/// etcd's clients and services use the same keys. So they respect locks that are taken here, and
-/// the reverse.
+/// etcd's clients and services use the same keys, so their locks interoperate with these.
 ///
-/// @param createRevision the revision at which the key was created. It grows from one holder of the
-///   lock to the next, so it is the fencing token
+/// @param createRevision the key's create revision. It increases from one holder to the next and
+///   serves as the fencing token
 public record QueuedKey(ByteString name, ByteString key, long createRevision) {
   private static final ByteString SLASH = ByteString.copyFromUtf8("/");
   private static final int HEXADECIMAL = 16;
 
-  /// All keys of a queue.
+  /// Returns the key range of a queue.
   public static KeyRange queue(ByteString name) {
     return KeyRange.prefix(name.concat(SLASH));
   }
 
-  /// The key that etcd uses for a lease. A lease has one key in each queue.
+  /// Returns the key that etcd uses for a lease. A lease has one key per queue.
   public static ByteString keyOf(ByteString name, long lease) {
     return name.concat(SLASH).concat(ByteString.copyFromUtf8(Long.toString(lease, HEXADECIMAL)));
   }
 
-  /// Asks who has the lock, or leads. The answer is empty if nobody does.
+  /// Builds a request for the current holder or leader. The response is empty if there is none.
   public static Get first(ByteString name) {
     return Get.of(queue(name)).sorted(SortTarget.CREATE, SortOrder.ASCEND).limit(1);
   }
 
-  /// Adds a key to the end of a queue. If it is there already, it keeps its place.
+  /// Builds a transaction that appends a key to a queue. An existing key keeps its position.
   ///
-  /// @param ifThere what to do in that case
+  /// @param ifThere operations to run if the key already exists
   public static Txn entry(ByteString key, ByteString value, long lease, Op... ifThere) {
     Get own = Get.of(KeyRange.key(key));
     return Txn.when(Guard.createRevision(KeyRange.key(key), CompareResult.EQUAL, 0))
@@ -62,28 +60,28 @@ public record QueuedKey(ByteString name, ByteString key, long createRevision) {
         .otherwise(own);
   }
 
-  /// Returns the key that is in the queue according to the answer to [#entry].
+  /// Extracts the queued key from the response to [#entry].
   public static QueuedKey entered(ByteString name, TxnResponse answer) {
     KeyValue own = answer.getResponses(answer.getResponsesCount() - 1).getResponseRange().getKvs(0);
     return new QueuedKey(name, own.getKey(), own.getCreateRevision());
   }
 
-  /// Hears where a key stands in its queue.
+  /// Receives updates on a key's position in its queue.
   public interface Follower {
-    /// There are older keys. May be called again when one of them is deleted.
+    /// Called when older keys exist. Can be called again when one of them is deleted.
     default void waits() {}
 
-    /// The key is the oldest. May be called more than once.
+    /// Called when the key is the oldest. Can be called more than once.
     ///
-    /// @param header of the answer that shows this
+    /// @param header the header of the response that showed this
     void isFirst(ResponseHeader header);
 
-    /// The key has been deleted ([LostException]), or nobody can find out what has become of it.
-    /// Nothing follows.
+    /// Called when the key was deleted ([LostException]) or its state cannot be determined. No
+    /// further callbacks follow.
     void isLost(Throwable reason);
   }
 
-  /// Follows this key through its queue until it is deleted.
+  /// Tracks this key's position in the queue until it is deleted.
   public void follow(Steps steps, Follower follower) {
     steps.next(
         store ->
@@ -108,7 +106,7 @@ public record QueuedKey(ByteString name, ByteString key, long createRevision) {
     } else {
       follower.waits();
     }
-    // The predecessor may have given up waiting. Hence every deletion leads to another look.
+    // The predecessor might have been just another waiter, so recheck after every deletion.
     List<WatchSpec> deletions =
         found.getKvsList().stream()
             .map(pair -> WatchSpec.of(KeyRange.key(pair.getKey())).withoutPuts())
@@ -118,19 +116,19 @@ public record QueuedKey(ByteString name, ByteString key, long createRevision) {
         store -> store.change(deletions), revision -> follow(steps, follower), follower::isLost);
   }
 
-  /// Holds as long as this key exists.
+  /// Returns a guard that holds while this key exists.
   public Guard guard() {
     return Guard.createRevision(KeyRange.key(key), CompareResult.EQUAL, createRevision);
   }
 
-  /// Changes the value, if the key still exists.
+  /// Builds a transaction that updates the value if the key still exists.
   ///
-  /// @param lease the lease to which the key is attached
+  /// @param lease the lease that the key is attached to
   public Txn update(ByteString value, long lease) {
     return Txn.when(guard()).then(Put.of(key, value).lease(lease));
   }
 
-  /// Deletes the key, and never a later one with the same name.
+  /// Builds a transaction that deletes this key, but never a recreated key with the same name.
   public Txn removal() {
     return Txn.when(guard()).then(Delete.of(KeyRange.key(key)));
   }

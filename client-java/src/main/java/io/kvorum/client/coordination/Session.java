@@ -10,23 +10,22 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
-/// Takes locks and takes part in elections, as long as its lease is kept alive.
+/// Acquires locks and campaigns in elections under a single lease, which it keeps alive.
 ///
 /// ```java
 /// try (Session session = Session.open(client, Duration.ofSeconds(10)).join();
-///     Hold lock = session.lock("reports").join()) {
-///   archive.write(report, lock.token());
+///     LockHandle lock = session.lock("reports").join()) {
+///   archive.write(report, lock.fencingToken());
 /// }
 /// ```
 ///
-/// If the process dies or cannot reach the cluster for as long as the TTL, the session ends, and
-/// others get its locks. The session knows this before the cluster does ([KeepAlive]). But a
-/// process may stand still between looking at [Hold#isHeld] and writing. So whatever a lock
-/// protects should compare the tokens ([Hold#token]), and refuse one that is lower than any it has
-/// seen.
+/// If the process dies or cannot reach the cluster for the TTL, the session expires and its locks
+/// are released. The session detects this before the cluster does ([KeepAlive]). However, a process
+/// can pause between checking [Hold#isHeld] and writing, so the protected resource should check the
+/// fencing token ([Hold#token]) and reject any token lower than one it has already seen.
 ///
-/// Any thread may use a session. Each call of [#lock] and [#campaign] has its own place in the
-/// queue, so the threads of one session exclude each other, too.
+/// Thread-safe. Each call to [#lock] or [#campaign] takes its own position in the queue, so threads
+/// that share a session also exclude each other.
 public final class Session implements AutoCloseable {
   private final Client client;
   private final KeepAlive keepAlive;
@@ -34,7 +33,7 @@ public final class Session implements AutoCloseable {
   private final CompletableFuture<LostException> ended = new CompletableFuture<>();
   private volatile boolean isOver;
 
-  // Used in the turns of the store only.
+  // Confined to the store's serial executor.
   private final Map<ByteString, Hold> holds = new LinkedHashMap<>();
   private long entries;
 
@@ -52,9 +51,9 @@ public final class Session implements AutoCloseable {
                         .execute(() -> end(new LostException("the session has ended", why))));
   }
 
-  /// Begins a session.
+  /// Opens a session.
   ///
-  /// @param ttl how long the cluster keeps the locks of a process that it does not hear from
+  /// @param ttl how long the cluster retains the locks of an unresponsive process
   public static CompletableFuture<Session> open(Client client, Duration ttl) {
     return client
         .lease()
@@ -62,39 +61,42 @@ public final class Session implements AutoCloseable {
         .thenApply(keepAlive -> new Session(client, keepAlive));
   }
 
-  /// The id of the lease. Keys that are attached to it are deleted when the session ends.
+  /// The lease ID. Keys attached to it are deleted when the session terminates.
   public long lease() {
     return keepAlive.id();
   }
 
-  /// Whether the cluster certainly keeps the locks of this session at the moment.
+  /// Whether this session's locks are currently guaranteed to be valid.
   public boolean isAlive() {
     return !isOver && keepAlive.remaining().compareTo(Duration.ZERO) > 0;
   }
 
-  /// Completes with the reason when the session has ended, also if it was closed.
+  /// Completes with the reason when the session expires or is closed.
   public CompletableFuture<LostException> ended() {
     return ended.copy();
   }
 
-  /// Takes a lock. The future completes when nobody else has it, and fails with a [LostException]
-  /// if the session ends first. Whoever does not want the lock any more must cancel the future;
-  /// `orTimeout` does this, too.
+  /// Acquires a lock. The future completes once the lock is held, or fails with [LostException] if
+  /// the session terminates first. To stop waiting, cancel the future; `orTimeout` has the same
+  /// effect.
   ///
-  /// The name must not begin with the name of another lock and a slash, because the keys of both
-  /// would be in one queue.
+  /// The name must not start with another lock's name followed by a slash, or the two would share a
+  /// queue.
   public CompletableFuture<Hold> lock(String name) {
     return campaign(name, "");
   }
 
-  /// Takes part in an election. The future completes when it is won. The rest is as for [#lock].
+  /// Campaigns in an election. The future completes when this session becomes the leader. Otherwise
+  /// behaves like [#lock].
   ///
-  /// @param value what others see while this is the leader ([Observation]), such as an address
+  /// @param value the value published to observers ([Observation]) while leading, such as an
+  ///   address
   public CompletableFuture<Hold> campaign(String name, String value) {
     return campaign(ByteString.copyFromUtf8(name), ByteString.copyFromUtf8(value));
   }
 
-  /// Like [#campaign(String, String)], for any bytes. A lock is an election with an empty value.
+  /// Like [#campaign(String, String)], for binary names and values. A lock is an election with an
+  /// empty value.
   public CompletableFuture<Hold> campaign(ByteString name, ByteString value) {
     CompletableFuture<Hold> turn = new CompletableFuture<>();
     store.turns().execute(() -> enter(name, value, turn));
@@ -120,26 +122,26 @@ public final class Session implements AutoCloseable {
     return store;
   }
 
-  /// The key of a hold is deleted for good, so another one may use it.
+  /// Unregisters a handle whose key is permanently deleted, so that the key can be reused.
   void forget(Hold hold) {
     holds.remove(hold.key(), hold);
   }
 
-  /// Runs a task that may call code of the application.
+  /// Runs a task that might call application code.
   void tell(Runnable task) {
     client.executor().execute(task);
   }
 
   private void end(LostException reason) {
     isOver = true;
-    keepAlive.close(); // a late answer must not renew a lease on which nobody relies any more
+    keepAlive.close(); // a late response must not renew an abandoned lease
     List.copyOf(holds.values()).forEach(hold -> hold.sessionEnded(reason));
     holds.clear();
     tell(() -> ended.complete(reason));
   }
 
-  /// Gives up all locks and elections of the session, and waits until the cluster has confirmed it,
-  /// or the lease has run out.
+  /// Releases all locks and leaderships of this session. Blocks until the cluster confirms it or
+  /// the lease expires.
   @Override
   public void close() {
     isOver = true;

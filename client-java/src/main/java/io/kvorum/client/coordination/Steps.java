@@ -7,22 +7,22 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
-/// Requests that are made one after the other. Each is repeated as long as that may help. Used in
-/// the turns of the [Store] only.
+/// Issues requests one at a time and retries transient failures. Confined to the serial executor of
+/// the [Store].
 public final class Steps {
   private static final long PAUSE_MILLIS = 100;
 
   private final Store store;
   private Future<?> current = CompletableFuture.completedFuture(null);
-  private long requests; // including `current`
+  private long requests; // includes `current`
   private boolean isOver;
 
   public Steps(Store store) {
     this.store = store;
   }
 
-  /// Makes a request, which takes the place of the one that is under way. Passes its answer to
-  /// `then`, or the reason to `failed` if repeating it does not help.
+  /// Issues a request, canceling the one in flight. Passes the response to `then`, or a
+  /// non-retryable error to `failed`.
   public <T> void next(
       Function<Store, CompletableFuture<T>> request, Consumer<T> then, Consumer<Throwable> failed) {
     if (isOver) {
@@ -50,8 +50,7 @@ public final class Steps {
                     }));
   }
 
-  /// Returns an executor that runs nothing once another request has taken the place of the current
-  /// one.
+  /// Returns an executor that drops its tasks once the current request is superseded.
   private Executor unlessReplaced(Executor turns) {
     long number = requests;
     return task ->
@@ -63,7 +62,7 @@ public final class Steps {
             });
   }
 
-  /// Gives up the request that is under way. Nothing follows.
+  /// Cancels the request in flight. No further callbacks are made.
   public void end() {
     isOver = true;
     current.cancel(false);

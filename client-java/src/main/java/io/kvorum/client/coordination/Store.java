@@ -9,23 +9,23 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 
-/// The requests of which locks and elections consist, and the thread that may use their state. The
-/// Java client sends the requests to a cluster. A member carries them out itself, for the callers
-/// of its services `Lock` and `Election`.
+/// The key-value operations that locks and elections are built on, plus the executor that guards
+/// their state. The Java client sends these requests to a cluster; a member executes them locally
+/// to serve the `Lock` and `Election` services.
 ///
-/// The futures may complete on any thread.
+/// Futures can complete on any thread.
 public interface Store {
   CompletableFuture<TxnResponse> txn(Txn txn);
 
   CompletableFuture<RangeResponse> get(Get get);
 
-  /// Completes with the revision of the first event that one of the watches sees, or with 0 if that
-  /// event may have been compacted. Cancelling the future ends the watches.
+  /// Completes with the revision of the first event on any of the watches, or with 0 if that event
+  /// might have been compacted. Canceling the future cancels the watches.
   CompletableFuture<Long> change(List<WatchSpec> watches);
 
-  /// Whether a request that has failed for this reason may succeed a little later.
+  /// Whether a request that failed with this error might succeed on retry.
   boolean mayPass(Throwable failure);
 
-  /// Runs tasks one at a time, in the order in which they come.
+  /// Returns an executor that runs tasks one at a time, in submission order.
   Executor turns();
 }

@@ -1,9 +1,10 @@
-/// Locks and leader elections. [Session] takes part in them, and [Observation] tells who is
-/// elected.
+/// Distributed locks and leader election. [Session] acquires locks and campaigns; [Observation]
+/// follows the leader.
 ///
-/// [QueuedKey] has the rules: how clients queue, and what the answers of the cluster mean. [Hold]
-/// follows them for one lock, request by request ([Steps]). The server follows them as well when it
-/// serves `v3lockpb.Lock` and `v3electionpb.Election`. [Store] is what both have in common.
+/// [QueuedKey] defines the protocol: how contenders queue and how to interpret responses. [Hold]
+/// runs it for one lock, one request at a time ([Steps]). The server runs the same protocol to
+/// serve `v3lockpb.Lock` and `v3electionpb.Election`. [Store] abstracts over the client and the
+/// server.
 ///
 /// Depends on `io.kvorum.client`. Start reading at [Session].
 @NullMarked

@@ -22,15 +22,15 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 import javax.net.ssl.TrustManager;
 
-/// The certificates of encrypted connections. [#renew] reads their files again, so that new
-/// connections use what the files contain now. Open connections are not affected.
+/// Provides the client's TLS context. [#renew] reloads the certificate files for new connections;
+/// existing connections are unaffected.
 ///
-/// After the constructor, only the client's timer calls [#renew].
+/// After construction, only the client's timer calls [#renew].
 public final class Certificates {
   private static final System.Logger log = System.getLogger(Certificates.class.getName());
 
-  /// How long a session can be resumed. A resumed session neither sends nor checks certificates, so
-  /// with a longer time the old ones would stay in use.
+  /// TLS session timeout. Resumed sessions skip the certificate exchange, so a longer timeout would
+  /// keep old certificates in use.
   private static final long SESSION_SECONDS = 1;
 
   private final Settings settings;
@@ -41,21 +41,20 @@ public final class Certificates {
   private Map<Path, ByteString> lastSeen;
   private String lastProblem = "";
 
-  /// The settings of encrypted connections. All files are in PEM form.
+  /// TLS options. All files are in PEM format.
   ///
-  /// @param authorities whose certificates servers must have; without a file, the JDK's authorities
-  ///   count
-  /// @param certificate what the client presents to servers; never without `key`
-  /// @param serverName the name for which servers must have a certificate, instead of their host
-  /// @param trustsAnyServer whether servers are not checked at all
+  /// @param authorities the CA certificates used to verify servers; defaults to the JDK's trust
+  ///   store
+  /// @param certificate the client certificate; requires `key`
+  /// @param serverName the name to verify server certificates against, instead of the host
+  /// @param trustsAnyServer whether to skip server verification
   public record Settings(
       Optional<Path> authorities,
       Optional<Path> certificate,
       Optional<Path> key,
       Optional<String> serverName,
       boolean trustsAnyServer) {
-    /// Whether there is any setting. The client then encrypts connections to endpoints without a
-    /// scheme, too.
+    /// Whether any option is set, in which case endpoints without a scheme also use TLS.
     public boolean isGiven() {
       return authorities.isPresent()
           || certificate.isPresent()
@@ -63,15 +62,15 @@ public final class Certificates {
           || trustsAnyServer;
     }
 
-    /// The files, in no particular order.
+    /// The configured files, in no particular order.
     public List<Path> files() {
       return Stream.of(authorities, certificate, key).flatMap(Optional::stream).toList();
     }
   }
 
-  /// Reads the certificates.
+  /// Loads the certificates.
   ///
-  /// @throws IllegalArgumentException if they cannot be used; the message names the file
+  /// @throws IllegalArgumentException if they are invalid; the message names the file
   public Certificates(Settings settings) {
     this.settings = settings;
     try {
@@ -107,23 +106,23 @@ public final class Certificates {
     return new HostnameTrustManager(system);
   }
 
-  /// The settings for all connections. New ones use the certificates that were read last.
+  /// The context shared by all connections. New connections use the most recently loaded
+  /// certificates.
   public SslContext context() {
     return context;
   }
 
-  /// Takes new files into use. If they cannot be used, the old certificates stay in force, and one
-  /// warning is logged.
+  /// Reloads the files. If they are invalid, keeps the previous certificates and logs a warning
+  /// once.
   public void renew() {
     try {
       Map<Path, ByteString> contents = read();
-      boolean isSettled =
-          contents.equals(lastSeen); // whoever replaces several files needs a moment
+      boolean isSettled = contents.equals(lastSeen); // files are not all replaced atomically
       lastSeen = contents;
       if (isSettled && !contents.equals(inUse)) {
         use(contents);
         inUse = contents;
-        log.log(Level.INFO, "new connections use the new certificates");
+        log.log(Level.INFO, "reloaded TLS certificates");
       }
       lastProblem = "";
     } catch (IOException | GeneralSecurityException | RuntimeException e) {
@@ -132,7 +131,7 @@ public final class Certificates {
         lastProblem = problem;
         log.log(
             Level.WARNING,
-            "cannot use the new certificates, so the old ones stay in force: " + problem);
+            "failed to reload TLS certificates; keeping the previous ones: " + problem);
       }
     }
   }
@@ -149,7 +148,7 @@ public final class Certificates {
     return contents;
   }
 
-  /// Parses all files before it uses any of them.
+  /// Parses all files before installing any of them.
   private void use(Map<Path, ByteString> contents) throws IOException, GeneralSecurityException {
     List<X509Certificate> trusted =
         settings.authorities().isPresent()

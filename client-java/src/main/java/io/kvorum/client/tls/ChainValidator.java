@@ -150,7 +150,7 @@ final class ChainValidator {
         throw rejected(certificate, "has an extended key usage that does not permit this use");
       }
     }
-    // Last, because open connections outlive an expiry, but no other rejection.
+    // Checked last, because open connections survive an expiry but no other rejection.
     for (X509Certificate certificate : path) {
       certificate.checkValidity();
     }
@@ -196,7 +196,7 @@ final class ChainValidator {
     return selector.match(ca);
   }
 
-  /// Rejects a wildcard that matches a DNS name which `ca` excludes. The JDK takes `*` literally.
+  /// Rejects a wildcard that matches a DNS name excluded by `ca`. The JDK treats `*` as a literal.
   private static void checkWildcards(X509Certificate ca, List<X509Certificate> issued)
       throws CertificateException {
     List<String> excluded = excludedDnsNames(ca);

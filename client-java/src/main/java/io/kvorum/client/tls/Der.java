@@ -23,7 +23,7 @@ public final class Der {
   private static final int CONTEXT = 0x80;
   private static final int CONSTRUCTED = 0x20;
 
-  /// From this year on, certificates have times with four digits for the year.
+  /// Dates in this year or later are encoded as GeneralizedTime, with a four-digit year.
   private static final int FIRST_GENERALIZED_YEAR = 2050;
 
   private Der() {}
@@ -32,12 +32,12 @@ public final class Der {
     return value(SEQUENCE, parts);
   }
 
-  /// A value that is marked with a number, because its type alone would not identify it.
+  /// Wraps a value in an explicit context-specific tag.
   public static byte[] tagged(int number, byte[] value) {
     return value(CONTEXT | CONSTRUCTED | number, value);
   }
 
-  /// Content whose type follows from a number.
+  /// Encodes content with an implicit context-specific tag.
   public static byte[] implicit(int number, byte[] content) {
     return value(CONTEXT | number, content);
   }

@@ -92,8 +92,8 @@ public final class HostnameTrustManager extends X509ExtendedTrustManager
     return InetAddress.getByName("[" + literal.replaceAll("%.*|[\\[\\]]", "") + "]");
   }
 
-  /// Whether a DNS name of a certificate covers `host`. A wildcard stands for the whole leftmost
-  /// label. Case and a trailing dot of the host are ignored.
+  /// Whether a certificate's DNS name matches `host`. A wildcard matches the entire leftmost label.
+  /// Ignores case and a trailing dot in the host.
   public static boolean matchesName(String host, String pattern) {
     String name = host.toLowerCase(Locale.ROOT).replaceFirst("\\.$", "");
     String expected = pattern.toLowerCase(Locale.ROOT);

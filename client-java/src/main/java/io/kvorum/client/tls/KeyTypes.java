@@ -9,12 +9,12 @@ import java.security.interfaces.RSAPublicKey;
 import java.security.spec.ECParameterSpec;
 import java.util.List;
 
-/// Which keys work in a TLS handshake (decision 44).
+/// Checks that a key type is supported in TLS handshakes (decision 44).
 public final class KeyTypes {
   private static final int MIN_RSA_BITS = 1_024;
 
   /// The leading 48 bits of the coefficient `b` of P-256, P-384 and P-521 (FIPS 186-4, D.1.2),
-  /// which tell them from other curves of the same size.
+  /// which distinguish them from other curves of the same size.
   private static final List<String> CURVES =
       List.of("5ac635d8aa3a", "b3312fa7e23e", "51953eb9618e");
 

@@ -25,7 +25,7 @@ import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/// Reads certificates and keys in PEM form, as openssl, cfssl and cert-manager write them.
+/// Parses PEM certificates and keys, as written by openssl, cfssl and cert-manager.
 public final class Pem {
   private static final Pattern BLOCK =
       Pattern.compile("-----BEGIN ([A-Z0-9 ]+)-----(.*?)-----END \\1-----", Pattern.DOTALL);
@@ -40,13 +40,14 @@ public final class Pem {
   /// The algorithm identifier of RSA keys.
   private static final byte[] RSA = Der.sequence(Der.oid("1.2.840.113549.1.1.1"), Der.nullValue());
 
-  /// The object identifier of keys on elliptic curves.
+  /// The object identifier of elliptic curve keys.
   private static final byte[] EC = Der.oid("1.2.840.10045.2.1");
 
   private Pem() {}
 
   private record Block(String type, String text) {
-    /// Returns the decoded content. It is empty if the text is malformed, which no parser accepts.
+    /// Returns the decoded content, or an empty array, which every parser rejects, if the Base64 is
+    /// malformed.
     byte[] content() {
       try {
         return Base64.getMimeDecoder().decode(text);
@@ -56,9 +57,9 @@ public final class Pem {
     }
   }
 
-  /// Returns all certificates of a file, in its order.
+  /// Returns all certificates in a file, in order.
   ///
-  /// @throws CertificateException if there is none, or one of them is malformed
+  /// @throws CertificateException if there are none or one is malformed
   public static List<X509Certificate> certificates(byte[] file) throws CertificateException {
     CertificateFactory factory = CertificateFactory.getInstance("X.509");
     List<X509Certificate> certificates = new ArrayList<>();
@@ -75,10 +76,10 @@ public final class Pem {
     return certificates;
   }
 
-  /// Returns the first private key of a file. It may be in any of the forms `PRIVATE KEY`, `RSA
-  /// PRIVATE KEY` and `EC PRIVATE KEY`, but not encrypted.
+  /// Returns the first private key in a file. Supports unencrypted `PRIVATE KEY`, `RSA PRIVATE KEY`
+  /// and `EC PRIVATE KEY` blocks.
   ///
-  /// @throws GeneralSecurityException if there is none, or it is malformed
+  /// @throws GeneralSecurityException if there is none or it is malformed
   public static PrivateKey privateKey(byte[] file) throws GeneralSecurityException {
     for (Block block : blocks(file)) {
       byte[] content = block.content();
@@ -94,13 +95,13 @@ public final class Pem {
         }
         case ENCRYPTED ->
             throw new InvalidKeyException("the private key is encrypted, which is not supported");
-        default -> {} // parameters of the curve, or a certificate
+        default -> {} // EC parameters or a certificate
       }
     }
     throw new InvalidKeyException("the file contains no private key");
   }
 
-  /// Whether a private key belongs to the public key of a certificate.
+  /// Whether a private key matches a certificate's public key.
   public static boolean isKeyOf(PrivateKey key, X509Certificate certificate)
       throws GeneralSecurityException {
     PublicKey certified = certificate.getPublicKey();
@@ -119,14 +120,14 @@ public final class Pem {
     try {
       return signature.verify(signed);
     } catch (SignatureException e) {
-      return false; // it has another length, because the keys are of different curves
+      return false; // wrong signature length: the keys use different curves
     }
   }
 
-  /// Returns the first public key of a file. It may be in any of the forms `PUBLIC KEY`, `RSA
-  /// PUBLIC KEY` and `CERTIFICATE`.
+  /// Returns the first public key in a file. Supports `PUBLIC KEY`, `RSA PUBLIC KEY` and
+  /// `CERTIFICATE` blocks.
   ///
-  /// @throws GeneralSecurityException if there is none, or it is malformed
+  /// @throws GeneralSecurityException if there is none or it is malformed
   public static PublicKey publicKey(byte[] file) throws GeneralSecurityException {
     for (Block block : blocks(file)) {
       switch (block.type) {
@@ -139,7 +140,7 @@ public final class Pem {
         case "CERTIFICATE" -> {
           return certificates(file).get(0).getPublicKey();
         }
-        default -> {} // parameters of the curve, or a private key
+        default -> {} // EC parameters or a private key
       }
     }
     throw new InvalidKeyException("the file contains no public key");
@@ -150,7 +151,7 @@ public final class Pem {
       try {
         return KeyFactory.getInstance(algorithm).generatePublic(new X509EncodedKeySpec(x509));
       } catch (InvalidKeySpecException e) {
-        // a key of another algorithm
+        // Try the next algorithm.
       }
     }
     throw new InvalidKeyException("the public key is malformed, or of an unknown algorithm");
@@ -171,19 +172,18 @@ public final class Pem {
       try {
         return KeyFactory.getInstance(algorithm).generatePrivate(new PKCS8EncodedKeySpec(pkcs8));
       } catch (InvalidKeySpecException e) {
-        // a key of another algorithm
+        // Try the next algorithm.
       }
     }
     throw new InvalidKeyException("the private key is malformed, or of an unknown algorithm");
   }
 
-  /// Puts a key that only its own algorithm understands into the form that names the algorithm
-  /// (PKCS #8), which is the only one that the JDK reads.
+  /// Wraps an algorithm-specific key in PKCS #8, the only format that the JDK reads.
   private static byte[] wrapped(byte[] algorithm, byte[] key) {
     return Der.sequence(Der.integer(BigInteger.ZERO), algorithm, Der.octets(key));
   }
 
-  /// Returns the curve that an `EC PRIVATE KEY` names.
+  /// Returns the named curve of an `EC PRIVATE KEY`.
   private static byte[] curve(byte[] key) throws InvalidKeyException {
     try {
       ByteBuffer fields = content(ByteBuffer.wrap(key));
@@ -202,7 +202,7 @@ public final class Pem {
     throw new InvalidKeyException("the private key does not name its curve");
   }
 
-  /// Reads the next value, and returns its content.
+  /// Reads the next DER value and returns its content.
   static ByteBuffer content(ByteBuffer in) {
     in.get(); // the tag
     int length = in.get() & 0xff;

@@ -16,24 +16,24 @@ import java.util.stream.Stream;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
-/// Says in plain words why a client and a server cannot connect: their certificates, names or URLs
-/// do not fit. Other attempts fail in the same way until somebody changes them.
+/// A connection failure caused by mismatched certificates, hostnames or URLs, with a readable
+/// explanation. Retries fail the same way until the configuration is fixed.
 public final class TlsMistake extends SSLException {
   private static final long serialVersionUID = 1;
 
-  /// How Netty reports that the server has answered in HTTP/1: the hexadecimal form of `HTTP/`.
-  /// Kvorum and many others do so if a client does not use TLS, but must.
+  /// Netty's message for an HTTP/1 response, with `HTTP/` in hex. Kvorum and many other servers
+  /// respond this way to a plaintext client on a TLS port.
   private static final String HTTP_1 = "first 5 bytes: 485454502f";
 
-  /// The alert with which a server ends the handshake. The JDK writes `fatal alert: unknown_ca`,
-  /// and BoringSSL `TLSV1_ALERT_UNKNOWN_CA`.
+  /// Matches the alert that aborted the handshake. The JDK reports `fatal alert: unknown_ca`;
+  /// BoringSSL reports `TLSV1_ALERT_UNKNOWN_CA`.
   private static final Pattern ALERT = Pattern.compile("(?:fatal alert: |_ALERT_)(\\w+)");
 
   private TlsMistake(String message, @Nullable Throwable cause) {
     super(message, cause);
   }
 
-  /// Returns the mistake that made a call fail, if there was one.
+  /// Returns the TLS misconfiguration that caused a call to fail, if any.
   public static Optional<TlsMistake> in(Status failure) {
     List<Throwable> causes = new ArrayList<>();
     for (Throwable cause = failure.getCause(); cause != null; cause = cause.getCause()) {
@@ -56,7 +56,7 @@ public final class TlsMistake extends SSLException {
       return Optional.of("the server's certificate is not valid yet");
     }
     if (contains(CertPathBuilderException.class, causes)) {
-      return Optional.of("the server's certificate is not from a trusted authority");
+      return Optional.of("the server's certificate is not signed by a trusted CA");
     }
     if (contains(CertificateException.class, causes)) {
       String reason = causes.get(causes.size() - 1).getMessage();
@@ -70,18 +70,17 @@ public final class TlsMistake extends SSLException {
         .map(TlsMistake::reasonOf);
   }
 
-  /// Says what an alert means that a server has sent. Some servers send a general one, or even
-  /// `internal_error`, whenever they do not accept a certificate.
+  /// Explains an alert from the server. Some servers send a generic alert, or even
+  /// `internal_error`, for any rejected certificate.
   private static String reasonOf(String alert) {
     return switch (alert) {
       case "certificate_required" ->
-          "the server demands a certificate, and this client presents none";
-      case "certificate_expired" -> "the certificate of this client has expired";
-      case "certificate_revoked" -> "the certificate of this client is revoked";
-      case "unknown_ca" ->
-          "the certificate of this client is not from an authority that the server trusts";
+          "the server requires a client certificate, but none was presented";
+      case "certificate_expired" -> "the client certificate has expired";
+      case "certificate_revoked" -> "the client certificate has been revoked";
+      case "unknown_ca" -> "the client certificate is not signed by a CA that the server trusts";
       default ->
-          "the server refuses this client, probably because of its certificate: "
+          "the server rejected this client, probably because of its certificate: "
               + alert.replace('_', ' ');
     };
   }

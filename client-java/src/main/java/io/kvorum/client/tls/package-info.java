@@ -1,7 +1,6 @@
-/// What clients need for connections with TLS: certificates and keys from files ([Pem]) that may
-/// change ([Certificates]), and plain words if a connection fails ([TlsMistake]). Other modules of
-/// Kvorum use this package, too. Applications find the settings in
-/// [io.kvorum.client.Client.Builder].
+/// Client-side TLS support: PEM parsing ([Pem]), certificate reloading ([Certificates]) and
+/// readable handshake errors ([TlsMistake]). Other Kvorum modules also use this package.
+/// Applications configure TLS through [io.kvorum.client.Client.Builder].
 @NullMarked
 package io.kvorum.client.tls;
 

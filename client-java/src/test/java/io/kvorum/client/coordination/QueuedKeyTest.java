@@ -16,7 +16,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import org.junit.jupiter.api.Test;
 
-/// The rules of queues. Whether the requests ask for the right pairs is tested with real servers.
+/// Tests the queueing logic. Tests against real servers check that the requests select the right
+/// keys.
 class QueuedKeyTest {
   private static final ByteString NAME = ByteString.copyFromUtf8("n");
   private static final KeyValue OWN = pair("n/7", 5);
@@ -36,7 +37,7 @@ class QueuedKeyTest {
         .build();
   }
 
-  /// Answers nothing by itself. Runs tasks at once.
+  /// Responds only when the test completes its futures. Runs tasks inline.
   private static final class SilentStore implements Store {
     final List<CompletableFuture<RangeResponse>> reads = new ArrayList<>();
     final List<CompletableFuture<Long>> changes = new ArrayList<>();
@@ -97,7 +98,7 @@ class QueuedKeyTest {
     store.reads.get(0).complete(place);
   }
 
-  /// etcd writes lease ids like this.
+  /// Matches etcd's lease ID format.
   @Test
   void keysOfLeases_areHexadecimal_withASignIfNegative() {
     assertThat(QueuedKey.keyOf(NAME, 0x1fL).toStringUtf8()).isEqualTo("n/1f");

@@ -29,8 +29,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/// Sends bytes to the client port that are not valid gRPC: random data, broken frames, other
-/// protocols. The connection or the stream must end at once, and other clients must not notice it.
+/// Sends invalid gRPC to the client port: random data, malformed frames, other protocols. The
+/// connection or stream must be closed immediately, without affecting other clients.
 class BadConnectionsIT {
   private static final Duration LIMIT = Duration.ofSeconds(5);
   private static final int WINDOW = 1 << 20;
@@ -57,7 +57,7 @@ class BadConnectionsIT {
     GREETED
   }
 
-  /// Bytes to send, and how the connection or its stream 1 must end.
+  /// The bytes to send and the expected outcome for the connection or its stream 1.
   record Broken(String name, Greeting greeting, String outcome, ByteString bytes) {
     @Override
     public String toString() {
@@ -165,7 +165,7 @@ class BadConnectionsIT {
                         new Header("content-type", "application/grpc"))))));
   }
 
-  /// One MiB of HEADERS and CONTINUATION frames, of which none is marked as the last one.
+  /// Returns 1 MiB of HEADERS and CONTINUATION frames, none with END_HEADERS set.
   private static byte[] endlessHeaders() {
     byte[] field = RawHttp2.headers(List.of(new Header("x-filler", "f".repeat(100))));
     byte[] part = new byte[16_000 / field.length * field.length];

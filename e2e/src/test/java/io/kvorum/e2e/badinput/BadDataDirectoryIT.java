@@ -23,12 +23,11 @@ import org.rocksdb.Options;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 
-/// Starts members on data directories that they cannot use. A member must give the reason in one
-/// line, end with status 1, and change nothing. When the problem is removed, all data must be
-/// there.
+/// Starts members on unusable data directories. The member must print a one-line reason, exit with
+/// status 1, and modify nothing. Once the problem is fixed, all data must be intact.
 ///
-/// Permission bits do not restrict the superuser. So to make a file unreadable, these tests replace
-/// it by a directory, or a directory by a file.
+/// Permission bits do not apply to root, so these tests make a path unreadable by replacing a file
+/// with a directory or vice versa.
 class BadDataDirectoryIT {
   private static final int KEYS = 20;
 
@@ -127,10 +126,10 @@ class BadDataDirectoryIT {
     assertThat(file).hasContent("text");
   }
 
-  /// A file or directory that is replaced by something else.
+  /// Replaces a file or directory with something invalid.
   ///
-  /// @param aside where the original is kept meanwhile
-  /// @param text a part of the error message that must appear
+  /// @param aside where the original is moved in the meantime
+  /// @param text a substring of the expected error message
   private record Bad(Path path, Path aside, Maker maker, String text) {
     private interface Maker {
       /// Creates `bad` in place of `good`, which has been moved away.
@@ -185,7 +184,7 @@ class BadDataDirectoryIT {
     }
   }
 
-  /// Changes one record of the column family `meta`, and returns its previous value.
+  /// Overwrites one record in the `meta` column family and returns its previous value.
   private static byte[] exchange(
       Path database, String key, java.util.function.Consumer<ByteBuffer> change)
       throws RocksDBException {
@@ -214,7 +213,7 @@ class BadDataDirectoryIT {
     }
   }
 
-  /// Creates a data directory with some keys, and returns its newest revision.
+  /// Creates a data directory with some keys and returns its current revision.
   private long found() throws IOException {
     try (ServerProcess server = ServerProcess.kvorum(directory);
         TestClient client = TestClient.of(server)) {
@@ -239,14 +238,14 @@ class BadDataDirectoryIT {
     }
   }
 
-  /// Starts a server that must refuse to start. Returns its exit status and its output.
+  /// Starts a server that is expected to fail, and returns its exit status and output.
   private String refusedStart(String... flags) {
     IOException refusal =
         catchThrowableOfType(
             IOException.class,
             () -> {
               try (ServerProcess server = ServerProcess.kvorum(directory, flags)) {
-                assertThat(server.isAlive()).as("a server that should have refused").isFalse();
+                assertThat(server.isAlive()).as("server should have exited").isFalse();
               }
             });
     assertThat(refusal).as("a refusal").isNotNull();

@@ -29,10 +29,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/// Sends requests that are invalid or that the current state does not allow. Each must get the
-/// documented code and text and change nothing, and the server must continue to work.
+/// Sends requests that are invalid or not allowed in the current state. Each must fail with the
+/// documented code and message, change nothing, and leave the server working.
 ///
-/// All tests share one server, whose state is the one that [RefusedRequests] expects.
+/// All tests share one server, in the state that [RefusedRequests] expects.
 class BadRequestsIT {
   private static final ByteString EVERYTHING = ByteString.copyFrom(new byte[1]);
 
@@ -162,7 +162,7 @@ class BadRequestsIT {
   private static WatchResponse next(BlockingQueue<WatchResponse> responses)
       throws InterruptedException {
     WatchResponse response = responses.poll(10, TimeUnit.SECONDS);
-    assertThat(response).as("a response of the watch").isNotNull();
+    assertThat(response).as("watch response").isNotNull();
     return response;
   }
 

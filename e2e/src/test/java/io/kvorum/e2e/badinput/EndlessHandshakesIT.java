@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Begins many TLS handshakes and never ends them, as in etcd's advisory GHSA-6vch-q96h-7gc3.
+/// Starts many TLS handshakes and never completes them, as in etcd advisory GHSA-6vch-q96h-7gc3.
 @Tag("slow")
 class EndlessHandshakesIT {
   private static final int HANDSHAKES = 1_000;

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// A member that cannot start must say what has failed and why.
+/// A member that fails to start must report what failed and why.
 class FailedStartIT {
   private static final Duration PATIENCE = Duration.ofMinutes(1);
 
@@ -36,7 +36,7 @@ class FailedStartIT {
     OperatorWords.assertIn(server.logFile());
   }
 
-  /// Starts a server that must end with status 1, and returns the last line of its output.
+  /// Starts a server that must exit with status 1, and returns its last line of output.
   private String failureWith(String... flags) throws Exception {
     List<String> all =
         new ArrayList<>(

@@ -17,9 +17,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// The disk is full when a member starts, or becomes full while clients write. The member must
-/// report this and end. When there is space again, everything that it had acknowledged must be
-/// there.
+/// Tests a disk that is full at startup or fills up under writes. The member must report the error
+/// and exit. Once space is available, every acknowledged write must be present.
 class FullDiskIT {
   private static final int STATUS_REFUSED = 1;
   private static final int STATUS_BROKEN_STORAGE = 74;
@@ -83,8 +82,8 @@ class FullDiskIT {
     }
   }
 
-  /// Starts a server on a full disk. It must report the problem and end, either at once or after a
-  /// few writes, because it may first reuse some free pages.
+  /// Starts a server on a full disk. It must report the error and exit, either immediately or after
+  /// a few writes, since it can reuse some free pages first.
   private int writeUntilItEnds(Tmpfs disk, int from) throws Exception {
     try (ServerProcess server = start(disk);
         TestClient client = TestClient.of(server)) {
@@ -105,7 +104,7 @@ class FullDiskIT {
     int written = writeUntilRefused(client, from);
     assertThat(server.awaitExit(Duration.ofMinutes(2))).isEqualTo(STATUS_BROKEN_STORAGE);
     assertThat(Files.readString(server.logFile()))
-        .contains("storage failed, the member stops")
+        .contains("storage failure; stopping member")
         .contains("No space left on device");
     return written;
   }
@@ -122,7 +121,7 @@ class FullDiskIT {
     throw new AssertionError("nothing was refused on a full disk");
   }
 
-  /// Checks that every acknowledged write is there, and that the server accepts more.
+  /// Verifies that every acknowledged write is present and that the server accepts new ones.
   private void verify(Tmpfs disk, int written) throws IOException {
     try (ServerProcess server = start(disk);
         TestClient client = TestClient.of(server)) {

@@ -15,38 +15,38 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
-/// A time in which members get malformed input from several sides at once.
+/// Runs several fuzzers against members concurrently for a fixed duration.
 ///
-/// `-Dkvorum.fuzz.seconds=900` sets how long it takes, `-Dkvorum.seed=…` repeats the inputs of a
-/// run, and `-Dkvorum.ledger=FILE` appends the result to a file.
+/// `-Dkvorum.fuzz.seconds=900` sets the duration, `-Dkvorum.seed=…` reproduces the inputs of a run,
+/// and `-Dkvorum.ledger=FILE` appends the result to a file.
 final class FuzzRun {
   static final long SEED = Seeds.forThisRun();
 
   private static final int SAMPLE_MILLIS = 100;
 
-  /// Far above what a member with a small heap needs. The collector cleans most of the heap only
-  /// when it is full.
+  /// Well above what a member with a small heap needs. The GC collects most of the heap only when
+  /// it is full.
   private static final long MOST_MIB = 400;
 
   private FuzzRun() {}
 
-  /// One of the sides from which the input comes.
+  /// A source of malformed input.
   interface Attack {
     String name();
 
-    /// Sends inputs until the time is over, and returns how many there were.
+    /// Sends inputs until the deadline and returns the number sent.
     long run(long seed, long deadlineNanos) throws Exception;
   }
 
-  /// Returns how long a run takes.
+  /// Returns the duration of a run.
   ///
-  /// @param usual how long it takes in each build
+  /// @param usual the default, used in regular builds
   static int seconds(int usual) {
     return Integer.getInteger("kvorum.fuzz.seconds", usual);
   }
 
-  /// Runs the attacks. Afterwards, checks that all members are well, and have never needed too much
-  /// memory.
+  /// Runs the fuzzers, then checks that all members are healthy and never exceeded the memory
+  /// limit.
   static void run(int seconds, List<FuzzedMember> members, List<? extends Attack> attacks)
       throws Exception {
     long deadlineNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds);
@@ -73,15 +73,15 @@ final class FuzzRun {
         seconds,
         "MiB, " + attacks.stream().map(Attack::name).collect(Collectors.joining(", ")),
         numbers);
-    assertThat(peakMib).as("MiB of a member").isLessThan(MOST_MIB);
+    assertThat(peakMib).as("peak member RSS in MiB").isLessThan(MOST_MIB);
     for (FuzzedMember member : members) {
       member.check();
     }
   }
 
-  /// Prints a row for the ledger, and appends it to the file.
+  /// Prints a result row and appends it to the results file.
   ///
-  /// @param columns says what the numbers mean
+  /// @param columns the labels for the numbers
   static void record(int seconds, String columns, List<? extends Number> numbers)
       throws IOException {
     StringBuilder row = new StringBuilder("| %d | %d |".formatted(SEED, seconds));

@@ -16,8 +16,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Sends malformed JSON, headers and WebSocket frames to the gateway of a member; see [FuzzRun].
-/// Whatever the JSON is, there must be an answer, or an error that says what is wrong.
+/// Sends malformed JSON, headers and WebSocket frames to a member's gateway; see [FuzzRun]. Any
+/// JSON must yield either a response or a descriptive error.
 @Tag("soak")
 class FuzzedGatewayIT {
   private static final int SECONDS = FuzzRun.seconds(3);
@@ -41,13 +41,13 @@ class FuzzedGatewayIT {
 
   /// Sends malformed bodies in well-formed requests.
   private record JsonBodies(int port) implements FuzzRun.Attack {
-    /// Ends the streams among the calls.
+    /// Terminates streaming calls.
     private static final String TIMEOUT = "50m";
 
-    /// A stream without requests has an empty answer.
+    /// A stream with no requests has an empty response.
     private static final Pattern ANSWER = Pattern.compile("(\\{.*}\n?)?", Pattern.DOTALL);
 
-    /// Requests that do not harm others, even if they ask for something else than they should.
+    /// Requests that cannot affect other clients, however they are mutated.
     private static final List<Request> REQUESTS =
         List.of(
             new Request("kv/put", "{\"key\":\"ZnV6emVk\",\"value\":\"ZnV6emVk\",\"prev_kv\":true}"),

@@ -12,31 +12,30 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
-/// A member that gets malformed input, and an ordinary client that uses it meanwhile.
+/// A member being fuzzed, together with a well-behaved client that uses it concurrently.
 ///
-/// @param self has the ids of the member and of its cluster
-/// @param files how many files and sockets the member had open before
+/// @param self holds the member and cluster IDs
+/// @param files the number of files and sockets open before the run
 record FuzzedMember(ServerProcess server, ResponseHeader self, OrdinaryClient client, long files)
     implements AutoCloseable {
   private static final Duration PATIENCE = Duration.ofSeconds(30);
   private static final Duration PAUSE = Duration.ofMillis(20);
   private static final int POLL_MILLIS = 100;
 
-  /// So small that a leak fills it soon, and ends the member. The JVM gives this variable
-  /// precedence over the options of the command line.
+  /// Small enough that a leak quickly crashes the member. This variable overrides the JVM's
+  /// command-line options.
   static final Map<String, String> SMALL_HEAP = Map.of("_JAVA_OPTIONS", "-Xmx128m -XX:NewSize=16m");
 
-  /// How many more files a member may have open at the end: some of its database, but not one for
-  /// each malformed input.
+  /// The allowed growth in open files: enough for some database files, but not one per malformed
+  /// input.
   private static final long MORE_FILES = 100;
 
-  /// What a log line contains if something went wrong that the member did not expect: a failure of
-  /// its own, a warning of a library, or an exception while it served HTTP. All other warnings say
-  /// why a connection was refused.
+  /// Log fragments that indicate an unexpected error: an internal failure, a library warning, or an
+  /// exception in an HTTP handler. All other warnings explain why a connection was rejected.
   private static final List<String> UNEXPECTED =
       List.of("{\"level\":\"error\"", "\"logger\":\"", "an HTTP connection failed");
 
-  /// Begins to use a member.
+  /// Starts the client against the member.
   static FuzzedMember of(ServerProcess server, TestClient client) throws IOException {
     long _ = client.put("first", "call");
     ResponseHeader self = client.get("first").getHeader();
@@ -46,12 +45,12 @@ record FuzzedMember(ServerProcess server, ResponseHeader self, OrdinaryClient cl
   }
 
   long residentMib() throws IOException {
-    assertThat(server.isAlive()).as("the member runs; seed %d", FuzzRun.SEED).isTrue();
+    assertThat(server.isAlive()).as("member is alive; seed %d", FuzzRun.SEED).isTrue();
     return server.residentBytes() >> 20;
   }
 
-  /// Checks that the member still serves clients, has closed the connections, and expected all
-  /// failures.
+  /// Checks that the member still serves clients, has closed the connections, and logged no
+  /// unexpected errors.
   void check() throws Exception {
     client.finish();
     long deadlineNanos = System.nanoTime() + PATIENCE.toNanos();
@@ -66,7 +65,7 @@ record FuzzedMember(ServerProcess server, ResponseHeader self, OrdinaryClient cl
     }
   }
 
-  /// Lines that are not in JSON come from the JVM. One of them repeats the variable above.
+  /// Non-JSON lines come from the JVM. One of them echoes the variable above.
   private static boolean isUnexpected(String line) {
     return line.startsWith("{")
         ? UNEXPECTED.stream().anyMatch(line::contains)

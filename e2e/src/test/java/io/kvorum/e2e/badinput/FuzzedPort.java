@@ -12,20 +12,20 @@ import java.util.Optional;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
 
-/// A port that gets malformed input, on one connection after the other.
+/// Sends malformed input to a port, one connection at a time.
 ///
-/// @param encryption if present, the input is sent inside of encrypted connections
-/// @param recordings from which the input is made
+/// @param encryption if present, the input is sent over TLS
+/// @param recordings the seed inputs to mutate
 record FuzzedPort(
     String name, int port, Optional<SSLContext> encryption, List<Recording> recordings)
     implements FuzzRun.Attack {
   private static final int PATIENCE_MILLIS = 30_000;
 
-  /// How long a member has to begin its answer. Afterwards, the input ends, and the member may give
-  /// up what it has begun.
+  /// How long to wait for the start of a response. The input is then closed, and the member may
+  /// abort the request.
   private static final int ANSWER_MILLIS = 20;
 
-  /// A record of TLS that nobody can decrypt.
+  /// A TLS record that cannot be decrypted.
   private static final byte[] BROKEN_RECORD = {23, 3, 3, 0, 1, 0};
 
   FuzzedPort {
@@ -54,7 +54,7 @@ record FuzzedPort(
     return inputs;
   }
 
-  /// Returns when the member has closed the connection.
+  /// Blocks until the member closes the connection.
   private void send(ByteString opening, List<ByteString> pieces, Socket connection)
       throws IOException {
     Socket inside = encryption.isPresent() ? encrypted(connection) : connection;
@@ -73,7 +73,7 @@ record FuzzedPort(
       connection.shutdownOutput();
       long _ = connection.getInputStream().transferTo(OutputStream.nullOutputStream());
     } catch (SocketException | SSLException _) {
-      // The member has closed the connection before it had read everything.
+      // The member closed the connection before reading everything.
     }
   }
 
@@ -82,7 +82,7 @@ record FuzzedPort(
     try {
       int _ = connection.getInputStream().read();
     } catch (SocketTimeoutException _) {
-      // The input is not complete, or has no answer.
+      // The input is incomplete or needs no response.
     }
     connection.setSoTimeout(PATIENCE_MILLIS);
   }

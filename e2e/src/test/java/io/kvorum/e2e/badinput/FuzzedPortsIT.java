@@ -17,8 +17,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Sends malformed input to all ports of two members, of which one demands TLS and certificates;
-/// see [FuzzRun].
+/// Sends malformed input to every port of two members, one of which requires mutual TLS; see
+/// [FuzzRun].
 @Tag("soak")
 class FuzzedPortsIT {
   private static final int SECONDS = FuzzRun.seconds(10);
@@ -66,7 +66,7 @@ class FuzzedPortsIT {
     return FuzzedMember.of(server, TestClient.of(server, files.credentials()));
   }
 
-  /// A client that presents this certificate, and trusts its authority.
+  /// Returns a client context that presents this certificate and trusts its CA.
   private static SSLContext contextOf(X509Bundle certificate) throws GeneralSecurityException {
     SSLContext context = SSLContext.getInstance("TLS");
     context.init(
@@ -101,7 +101,7 @@ class FuzzedPortsIT {
         new FuzzedPort("members inside TLS", members, Optional.of(user), ofMembers));
   }
 
-  /// Returns these recordings, and as many of TLS handshakes.
+  /// Returns these recordings plus an equal number of TLS handshakes.
   private static List<Recording> withTls(int port, SSLContext user, List<Recording> plainText)
       throws IOException {
     Recording older = Recording.ofTls(port, user, "TLSv1.2");

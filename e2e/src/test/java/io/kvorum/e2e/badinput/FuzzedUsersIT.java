@@ -56,9 +56,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Sends malformed tokens, and malformed requests about users, to two members: one issues simple
-/// tokens, the other one signed tokens. Meanwhile, an ordinary user works on both. Neither member
-/// may crash, let a stranger in, or log a secret. [FuzzRun] has the settings.
+/// Sends malformed tokens and auth requests to two members, one using simple tokens and one using
+/// JWTs, while a well-behaved user works on both. Neither member may crash, grant unauthorized
+/// access, or log a secret. See [FuzzRun] for the settings.
 @Tag("soak")
 class FuzzedUsersIT {
   private static final int SECONDS = FuzzRun.seconds(3);
@@ -69,11 +69,11 @@ class FuzzedUsersIT {
   private static final String CLAIMS =
       "{\"username\":\"%s\",\"revision\":1000000000,\"exp\":4000000000}";
 
-  /// What no log line may contain: these secrets, and the beginning of hashes of passwords, as they
-  /// are and in Base64.
+  /// Strings that must never be logged: the secrets, and the password hash prefix, both raw and in
+  /// Base64.
   private static final List<String> HIDDEN = List.of(PASSWORD, SECRET, "$2a$", "JDJhJD");
 
-  /// Sends and receives messages as they are.
+  /// Passes messages through as raw bytes.
   private static final MethodDescriptor.Marshaller<ByteString> BYTES =
       new MethodDescriptor.Marshaller<>() {
         @Override
@@ -91,14 +91,15 @@ class FuzzedUsersIT {
         }
       };
 
-  /// What gRPC answers when a handler throws an exception.
+  /// The message gRPC returns when a handler throws.
   private static final String CRASHED = "Application error processing RPC";
 
   private static final ByteString READING =
       RangeRequest.newBuilder().setKey(bytes("ordinary/0")).build().toByteString();
 
-  /// Requests about a user and a role that nobody needs. Those who log in give another password,
-  /// because the log names the user, and a malformed request may have the password in this place.
+  /// Requests for an otherwise unused user and role. Authenticate requests use a different
+  /// password, because the log includes the user name and a mutation can move the password into
+  /// that field.
   private static final List<Map.Entry<String, MessageLite>> REQUESTS =
       List.of(
           Map.entry(
@@ -171,7 +172,7 @@ class FuzzedUsersIT {
     }
   }
 
-  /// A member with access control, and an ordinary user who works on it.
+  /// A member with auth enabled, and a well-behaved user working on it.
   private static final class Subject implements AutoCloseable {
     private final ServerProcess server;
     private final ManagedChannel channel;
@@ -219,7 +220,7 @@ class FuzzedUsersIT {
       var _ = auth.authEnable(AuthEnableRequest.getDefaultInstance());
     }
 
-    /// Returns a token that stays valid when users change.
+    /// Returns a token that stays valid across user changes.
     private String token(String user, AuthBlockingStub auth) {
       return hasSimpleTokens
           ? auth.authenticate(
@@ -228,7 +229,7 @@ class FuzzedUsersIT {
           : signed(bytes(CLAIMS.formatted(user)));
     }
 
-    /// Sends inputs until the time is over, and returns how many there were.
+    /// Sends inputs until the deadline and returns the number sent.
     int attack(long seed, long deadlineNanos) {
       Mutations mutations = new Mutations(seed);
       SplittableRandom random = new SplittableRandom(seed);
@@ -244,7 +245,8 @@ class FuzzedUsersIT {
       return inputs;
     }
 
-    /// Reads a key with a malformed token. Even if it is still valid, its user may not do that.
+    /// Reads a key with a mutated token. Even if the token is still valid, its user lacks
+    /// permission.
     private void readAsStranger(Mutations mutations, SplittableRandom random) {
       String token =
           hasSimpleTokens || random.nextBoolean()
@@ -257,11 +259,11 @@ class FuzzedUsersIT {
 
       Status status = call(KVGrpc.SERVICE_NAME + "/Range", headers, READING);
 
-      assertThat(status.isOk()).as("a stranger reads with %s", token).isFalse();
+      assertThat(status.isOk()).as("unauthorized read with %s", token).isFalse();
     }
 
-    /// Sends a malformed request about users. Root is seldom allowed to make it, since there would
-    /// be too many users with malformed names.
+    /// Sends a malformed auth request. Only a few are sent as root, to avoid creating too many
+    /// users with malformed names.
     private void changeUsers(Mutations mutations, SplittableRandom random) {
       Map.Entry<String, MessageLite> wellFormed = REQUESTS.get(random.nextInt(REQUESTS.size()));
       ByteString request = mutations.next(wellFormed.getValue().toByteString());
@@ -287,8 +289,8 @@ class FuzzedUsersIT {
       }
     }
 
-    /// Checks that the member still serves its clients, and that its log has no secrets. Each line
-    /// must be a JSON object, even if it contains the malformed name of a user.
+    /// Checks that the member still serves clients and has logged no secrets. Every line must be a
+    /// JSON object, even if it contains a malformed user name.
     void check() throws Exception {
       ordinary.finish();
       assertThat(server.isAlive()).isTrue();
@@ -315,7 +317,7 @@ class FuzzedUsersIT {
     }
   }
 
-  /// Signs claims as the member does.
+  /// Signs claims the same way the member does.
   private static String signed(ByteString claims) {
     String text =
         base64(bytes("{\"alg\":\"HS256\",\"typ\":\"JWT\"}").toByteArray())

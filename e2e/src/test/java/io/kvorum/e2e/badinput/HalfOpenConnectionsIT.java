@@ -21,19 +21,18 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Opens connections that never send a request: they send nothing, or stop in the middle of the
+/// Opens connections that never send a request: they send nothing or stall partway through the
 /// connection preface.
 @Tag("soak")
 class HalfOpenConnectionsIT {
   private static final int CONNECTIONS = 10_000;
   private static final int SOURCE_ADDRESSES = 8;
 
-  /// How many sockets this process holds open at the same time. The server allows far fewer, so the
-  /// test also works on a machine that allows few open files.
+  /// The number of sockets this process keeps open at a time. The server allows far fewer, so the
+  /// test also works with a low open-file limit.
   private static final int HELD = Math.toIntExact(Math.min(CONNECTIONS, fileLimit() - 1_000));
 
-  /// How many connections the server keeps that have not sent anything. For each further one, it
-  /// closes the oldest.
+  /// The server's limit on connections that have sent nothing. Beyond it, the oldest is closed.
   private static final long MAX_SILENT = 1_024;
 
   private static final long OWN_FILES = 200;
@@ -84,12 +83,12 @@ class HalfOpenConnectionsIT {
     }
   }
 
-  /// The newest connections are below the server's limit. The server closes them when their time to
-  /// send the preface is over.
+  /// The most recent connections are within the server's limit and are closed by the preface
+  /// timeout.
   private static void awaitEndOfGreeting(Iterable<SocketChannel> newest) throws IOException {
     for (SocketChannel channel : newest) {
       channel.socket().setSoTimeout(GREETING_MILLIS);
-      // Before it closes, the server may send its settings and a GOAWAY frame.
+      // The server may send SETTINGS and GOAWAY before closing.
       byte[] said = channel.socket().getInputStream().readAllBytes();
       assertThat(said.length).isLessThan(200);
     }
@@ -104,8 +103,7 @@ class HalfOpenConnectionsIT {
     return channel;
   }
 
-  /// Returns one of several source addresses on this machine, because a single address has too few
-  /// ports.
+  /// Returns one of several local source addresses, because a single address has too few ports.
   private static InetAddress source(int number) throws UnknownHostException {
     return InetAddress.getByAddress(new byte[] {127, 0, 0, (byte) (2 + number % SOURCE_ADDRESSES)});
   }

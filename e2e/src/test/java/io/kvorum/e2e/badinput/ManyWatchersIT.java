@@ -16,8 +16,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Creates thousands of watchers, some of which read slowly. Each must receive all its events in
-/// order, and none may have to wait for another.
+/// Creates thousands of watchers, some of them slow consumers. Each must receive all its events in
+/// order without delaying the others.
 class ManyWatchersIT {
   private static final int WATCHERS = 5_000;
   private static final int STREAMS = 200;

@@ -7,9 +7,9 @@ import java.util.Collections;
 import java.util.List;
 import java.util.SplittableRandom;
 
-/// Makes malformed inputs from well-formed ones. It flips, removes, repeats and inserts bytes, cuts
-/// the end off, and replaces bytes by the largest and smallest numbers, because some of them are
-/// lengths. The same seed gives the same inputs. Used by one thread.
+/// Derives malformed inputs from well-formed ones. It flips, removes, repeats and inserts bytes,
+/// truncates the input, and substitutes boundary values, since some bytes are lengths.
+/// Deterministic for a given seed. Not thread-safe.
 final class Mutations {
   private static final int MOST_CHANGES = 4;
   private static final int LONGEST_PART = 64;
@@ -32,7 +32,8 @@ final class Mutations {
     this.random = new SplittableRandom(seed);
   }
 
-  /// Returns the input with up to four changes. Some inputs get none, and must still be understood.
+  /// Returns the input with up to four mutations. Some inputs are left unchanged and must still be
+  /// accepted.
   ByteString next(ByteString input) {
     ByteString changed = input;
     for (int changes = random.nextInt(MOST_CHANGES + 1); changes > 0; changes--) {
@@ -61,7 +62,7 @@ final class Mutations {
     };
   }
 
-  /// Changes one bit of the first byte.
+  /// Flips one bit of the first byte.
   private ByteString flipped(ByteString part) {
     if (part.isEmpty()) {
       return part;
@@ -70,7 +71,7 @@ final class Mutations {
     return ByteString.copyFrom(new byte[] {first}).concat(part.substring(1));
   }
 
-  /// Few repetitions are more frequent than many.
+  /// Biased toward few repetitions.
   private ByteString repeated(ByteString part) {
     int times = 2 + random.nextInt(1 + random.nextInt(MOST_REPETITIONS));
     return ByteString.copyFrom(Collections.nCopies(times, part));
@@ -82,7 +83,7 @@ final class Mutations {
     return ByteString.copyFrom(bytes);
   }
 
-  /// A number of up to eight bytes that is the smallest or largest one, with or without a sign.
+  /// Returns the minimum or maximum value of a signed or unsigned integer of up to eight bytes.
   private ByteString extreme() {
     byte[] number = new byte[1 + random.nextInt(LONGEST_NUMBER)];
     int first = FIRST_BYTES_OF_EXTREMES[random.nextInt(FIRST_BYTES_OF_EXTREMES.length)];
@@ -91,8 +92,7 @@ final class Mutations {
     return ByteString.copyFrom(number);
   }
 
-  /// Divides an input into the pieces in which it is sent: one in most cases, or several of any
-  /// length.
+  /// Splits an input into the chunks to send: usually one, otherwise several of random length.
   List<ByteString> pieces(ByteString input) {
     List<ByteString> pieces = new ArrayList<>();
     ByteString rest = input;

@@ -16,8 +16,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Clients that request a lot of data and read nothing. They grant the server the largest possible
-/// HTTP/2 window, so only the server's own limits protect its memory.
+/// Tests clients that request a lot of data and never read it. They advertise the maximum HTTP/2
+/// window, so only the server's own limits protect its memory.
 @Tag("slow")
 class NeverReadingClientsIT {
 
@@ -27,9 +27,9 @@ class NeverReadingClientsIT {
   private static final int ORDINARY_ROUNDS = 50;
   private static final ByteString EVERYTHING = ByteString.copyFrom(new byte[1]);
 
-  /// All the memory that the server may use: its heap, its budgets for storage, large answers and
-  /// the network, and the JVM itself (code, threads, class data). The answers that these clients
-  /// request are three times as large.
+  /// The server's total memory allowance: the heap, the budgets for storage, large responses and
+  /// the network, and JVM overhead (code, threads, class data). The clients request three times as
+  /// much.
   private static final long HEAP_MIB = 512;
 
   private static final long READ_BUDGET_MIB = 128;
@@ -86,7 +86,7 @@ class NeverReadingClientsIT {
     }
   }
 
-  /// Together, the unread responses are larger than all network memory.
+  /// The unread responses add up to more than the network memory budget.
   @Test
   void watchesOfLargeValues_neverRead_makeRoomForOthers() throws Exception {
     try (ServerProcess server = ServerProcess.kvorum(directory, LITTLE_MEMORY);

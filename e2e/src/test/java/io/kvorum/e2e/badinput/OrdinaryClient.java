@@ -31,20 +31,19 @@ final class OrdinaryClient implements AutoCloseable {
     this.pause = pause;
   }
 
-  /// Starts a client that writes keys below `prefix`. [#finish] waits until it has written `least`
+  /// Starts a client that writes keys under `prefix`. [#finish] waits until it has written `least`
   /// keys.
   static OrdinaryClient start(ServerProcess server, String prefix, int least) {
     return start(TestClient.of(server), prefix, least);
   }
 
-  /// Like [#start(ServerProcess, String, int)], with the connection `client`, which is closed at
-  /// the end.
+  /// Like [#start(ServerProcess, String, int)], but uses `client` and closes it when done.
   static OrdinaryClient start(TestClient client, String prefix, int least) {
     return start(client, prefix, least, Duration.ZERO);
   }
 
-  /// Like [#start(TestClient, String, int)], with a pause after each key. So a long test does not
-  /// write too many keys.
+  /// Like [#start(TestClient, String, int)], but pauses after each key so that a long test does not
+  /// write too many.
   static OrdinaryClient start(TestClient client, String prefix, int least, Duration pause) {
     OrdinaryClient ordinary = new OrdinaryClient(client, prefix, least, pause);
     Thread.ofPlatform().name("ordinary-client").daemon(true).start(ordinary::run);
@@ -72,7 +71,7 @@ final class OrdinaryClient implements AutoCloseable {
     }
   }
 
-  /// Repeats a write for which users and roles had changed before it was applied. It did nothing.
+  /// Retries a write that was rejected because users or roles changed before it was applied.
   private static <T> T untilRightsAreCurrent(Supplier<T> write) {
     while (true) {
       try {
@@ -95,7 +94,7 @@ final class OrdinaryClient implements AutoCloseable {
 
   /// Stops the client and verifies that every call succeeded and every key is present.
   void finish() throws Exception {
-    assertThat(enough.await(2, TimeUnit.MINUTES)).as("progress of an ordinary client").isTrue();
+    assertThat(enough.await(2, TimeUnit.MINUTES)).as("well-behaved client made progress").isTrue();
     stopping = true;
     end.get(2, TimeUnit.MINUTES);
     for (int number = 0; number < written; number++) {

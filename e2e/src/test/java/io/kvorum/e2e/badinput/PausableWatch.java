@@ -15,8 +15,8 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 
-/// A watch stream that can be paused. While it is paused it reads nothing, so HTTP/2 flow control
-/// stops the server from sending.
+/// A watch stream that can be paused. While paused it reads nothing, so HTTP/2 flow control blocks
+/// the server.
 final class PausableWatch extends ClientCall.Listener<WatchResponse> {
   private static final long LIMIT_SECONDS = 120;
 
@@ -41,7 +41,7 @@ final class PausableWatch extends ClientCall.Listener<WatchResponse> {
     return watch;
   }
 
-  /// Starts reading again.
+  /// Resumes reading.
   void resume() {
     call.request(1);
   }
@@ -65,8 +65,8 @@ final class PausableWatch extends ClientCall.Listener<WatchResponse> {
     return response;
   }
 
-  /// Reads up to the revision `last`. Returns how many revisions came, and checks that they came in
-  /// ascending order.
+  /// Reads up to revision `last`, checks that revisions are ascending, and returns the number
+  /// received.
   long revisionsUpTo(long last) throws InterruptedException {
     long count = 0;
     long reached = 1;

@@ -16,9 +16,9 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 
-/// An HTTP/2 connection on which a test can send any bytes, also invalid ones.
+/// An HTTP/2 connection on which a test can send arbitrary bytes, including invalid ones.
 ///
-/// Each frame is written by itself. Closing resets the connection.
+/// Each frame is written separately. Closing resets the connection.
 public final class RawHttp2 implements AutoCloseable {
   static final byte[] PREFACE =
       "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".getBytes(StandardCharsets.US_ASCII);
@@ -76,18 +76,18 @@ public final class RawHttp2 implements AutoCloseable {
   public static final int END_STREAM = 1;
   public static final int END_HEADERS = 4;
 
-  /// A header field of a request.
+  /// A request header.
   public record Header(String name, String value) {}
 
-  /// A frame that the server has sent.
+  /// A frame received from the server.
   record Frame(FrameType type, int flags, int stream, ByteString payload) {}
 
-  /// The bytes with which a client begins a connection, before its SETTINGS frame.
+  /// Returns the client connection preface, without the SETTINGS frame.
   public static byte[] preface() {
     return PREFACE.clone();
   }
 
-  /// Connects, and sends nothing.
+  /// Connects without sending anything.
   static RawHttp2 silent(int port) throws IOException {
     Socket socket = new Socket();
     socket.setTcpNoDelay(true);
@@ -96,8 +96,8 @@ public final class RawHttp2 implements AutoCloseable {
     return new RawHttp2(socket);
   }
 
-  /// Connects and sends the connection preface. Grants the server a window of `window` bytes on the
-  /// connection and on each stream.
+  /// Connects and sends the connection preface, advertising a window of `window` bytes for the
+  /// connection and each stream.
   static RawHttp2 greeting(int port, int window) throws IOException {
     RawHttp2 connection = silent(port);
     connection.write(PREFACE);
@@ -121,7 +121,7 @@ public final class RawHttp2 implements AutoCloseable {
     out.flush();
   }
 
-  /// Opens a gRPC call and sends one message. If `ends` is true, no other message follows.
+  /// Starts a gRPC call and sends one message. If `ends` is true, half-closes the stream.
   void call(int stream, String method, byte[] message, boolean ends) throws IOException {
     write(frame(FrameType.HEADERS, END_HEADERS, stream, grpcHeaders(method)));
     ByteBuffer body =
@@ -140,8 +140,7 @@ public final class RawHttp2 implements AutoCloseable {
             new Header("content-type", "application/grpc")));
   }
 
-  /// Encodes headers with the simplest form of HPACK: literals without indexing and compression
-  /// (RFC 7541 §6.2.2).
+  /// Encodes headers as HPACK literals, without indexing or compression (RFC 7541 §6.2.2).
   public static byte[] headers(List<Header> fields) {
     ByteArrayOutputStream block = new ByteArrayOutputStream();
     for (Header field : fields) {
@@ -161,7 +160,7 @@ public final class RawHttp2 implements AutoCloseable {
     return frame(type, flags, stream, payload.length, payload);
   }
 
-  /// Builds a frame whose header announces `length` bytes, whatever the length of its payload.
+  /// Builds a frame whose header declares `length` bytes, regardless of the payload size.
   static byte[] frame(FrameType type, int flags, int stream, int length, byte[] payload) {
     return ByteBuffer.allocate(HEADER_BYTES + payload.length)
         .put((byte) (length >>> 16))
@@ -173,7 +172,7 @@ public final class RawHttp2 implements AutoCloseable {
         .array();
   }
 
-  /// Returns the next frame that belongs to `stream`.
+  /// Returns the next frame on `stream`.
   Frame next(int stream, Duration limit) throws IOException {
     socket.setSoTimeout(Math.toIntExact(limit.toMillis()));
     while (true) {
@@ -194,8 +193,8 @@ public final class RawHttp2 implements AutoCloseable {
 
   /// Reads until the server closes the connection or resets `stream`.
   ///
-  /// @return `closed`, `reset`, `answered` if the stream ended normally, or `open` if nothing of
-  ///   this happened within `limit`
+  /// @return `closed`, `reset`, `answered` if the stream completed normally, or `open` if none of
+  ///   these happened within `limit`
   String outcome(int stream, Duration limit) throws IOException {
     try {
       while (true) {
@@ -226,8 +225,8 @@ public final class RawHttp2 implements AutoCloseable {
     return outcome(stream, limit);
   }
 
-  /// The HTTP status of the answer on `stream`. It must be one of those in the static table of
-  /// HPACK (RFC 7541, appendix A).
+  /// Returns the HTTP status of the response on `stream`, which must be in the HPACK static table
+  /// (RFC 7541, appendix A).
   String status(int stream, Duration limit) throws IOException {
     Frame head = next(stream, limit);
     while (head.type() != FrameType.HEADERS) {
@@ -237,7 +236,7 @@ public final class RawHttp2 implements AutoCloseable {
     return STATIC_STATUSES.get(index - FIRST_STATIC_STATUS);
   }
 
-  /// Everything that the server sends until it closes the connection, as text.
+  /// Reads until the server closes the connection, and returns the data as a string.
   String text(Duration limit) throws IOException {
     socket.setSoTimeout(Math.toIntExact(limit.toMillis()));
     ByteArrayOutputStream text = new ByteArrayOutputStream();

@@ -37,9 +37,9 @@ import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocket;
 
-/// What a well-behaved program sends on a new connection.
+/// The bytes a well-behaved client sends on a new connection.
 ///
-/// @param opening the first part, if the program waits for an answer before it sends the rest
+/// @param opening the bytes sent first, if the client waits for a response before sending the rest
 record Recording(ByteString opening, ByteString rest) {
   private static final String HOST = " HTTP/1.1\r\nhost: localhost\r\n";
   private static final String WEB_SOCKET =
@@ -48,7 +48,7 @@ record Recording(ByteString opening, ByteString rest) {
   private static final long STRANGER = 0xbad;
   private static final ByteString KEY = ByteString.copyFromUtf8("fuzzed");
 
-  /// How a client begins an HTTP/2 connection.
+  /// The HTTP/2 client connection preface.
   private static final ByteString HTTP_2 =
       joined(
           RawHttp2.PREFACE,
@@ -77,7 +77,7 @@ record Recording(ByteString opening, ByteString rest) {
                 + HOST
                 + "\r\n"),
         http2(
-            // GET http://www.example.com/ with all forms of compression (RFC 7541 §C.4.1)
+            // GET http://www.example.com/ using every kind of header compression (RFC 7541 §C.4.1)
             RawHttp2.frame(
                 FrameType.HEADERS,
                 RawHttp2.END_HEADERS | RawHttp2.END_STREAM,
@@ -92,7 +92,7 @@ record Recording(ByteString opening, ByteString rest) {
                 .build()));
   }
 
-  /// Requests to the JSON gateway, with all headers that it reads.
+  /// JSON gateway requests, with every header the gateway reads.
   static List<Recording> ofJsonRequests() {
     String headers =
         HOST
@@ -113,7 +113,7 @@ record Recording(ByteString opening, ByteString rest) {
                 + "sec-websocket-protocol: Bearer, token.7\r\n\r\n"));
   }
 
-  /// Calls over WebSockets, with messages in one and in several frames.
+  /// WebSocket calls, with both single-frame and fragmented messages.
   static List<Recording> ofWebSockets() {
     String ping = webSocketFrame(0x89, "?");
     String close = webSocketFrame(0x88, "\u0003\u00e8"); // 1000
@@ -135,7 +135,7 @@ record Recording(ByteString opening, ByteString rest) {
         ByteString.copyFrom(frames, ISO_8859_1));
   }
 
-  /// Returns a frame of a client (RFC 6455 §5.2). Its mask is zero, so the text stays readable.
+  /// Returns a client frame (RFC 6455 §5.2). The mask is zero, so the payload stays readable.
   ///
   /// @param kind the first byte
   private static String webSocketFrame(int kind, String text) {
@@ -169,9 +169,9 @@ record Recording(ByteString opening, ByteString rest) {
                 .array()));
   }
 
-  /// What members say to each other, and the pages that they read.
+  /// Peer protocol messages and requests to the peer HTTP endpoints.
   ///
-  /// @param receiver the member that gets this
+  /// @param receiver the ID of the receiving member
   static List<Recording> ofMembers(long cluster, long receiver) {
     Handshake.Builder handshake =
         Handshake.newBuilder()
@@ -181,7 +181,7 @@ record Recording(ByteString opening, ByteString rest) {
             .setStoreUuid(ByteString.copyFromUtf8("16 bytes of uuid"))
             .setBootEpoch(1);
     ByteString greeting = frames(handshake.build());
-    // The receiver remembers who has greeted it, and refuses a member that has changed.
+    // The receiver remembers each peer's handshake and rejects a peer whose identity changes.
     ByteString toBeChanged = frames(handshake.clone().setMemberId(STRANGER + 1).build());
     ByteString ofSnapshot = frames(handshake.setPurpose(Handshake.Purpose.SNAPSHOT).build());
     return List.of(
@@ -191,8 +191,8 @@ record Recording(ByteString opening, ByteString rest) {
         new Recording(ofSnapshot, frames(snapshot())));
   }
 
-  /// Raft believes everything that arrives in a valid form. So its message is for another member,
-  /// and is read, but has no effect.
+  /// Raft trusts any well-formed message, so this one is addressed to another member. It is parsed
+  /// but has no effect.
   private static ByteString messages(long receiver) {
     ByteString note =
         Note.newBuilder()
@@ -218,7 +218,7 @@ record Recording(ByteString opening, ByteString rest) {
             .build());
   }
 
-  /// A snapshot that the member refuses, because it does not belong to its configuration.
+  /// A snapshot that the member rejects because it does not match its configuration.
   private static SnapshotFrame snapshot() {
     SnapshotOffer offer =
         SnapshotOffer.newBuilder()
@@ -250,10 +250,10 @@ record Recording(ByteString opening, ByteString rest) {
     return frames;
   }
 
-  /// Makes a request over TLS, and returns all encrypted bytes that the client has sent. If they
-  /// are sent again, the handshake fails in its second half.
+  /// Makes a request over TLS and returns all encrypted bytes the client sent. Replaying them fails
+  /// in the second half of the handshake.
   ///
-  /// @param version in the JDK's form: `TLSv1.2`, `TLSv1.3`
+  /// @param version the JDK protocol name: `TLSv1.2` or `TLSv1.3`
   static Recording ofTls(int port, SSLContext client, String version) throws IOException {
     ByteArrayOutputStream sent = new ByteArrayOutputStream();
     try (Socket connection =

@@ -32,10 +32,10 @@ import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/// Requests of every kind that must be refused, with the expected code and text. They expect a
-/// store with the keys `a` to `e` and one lease, at revision 7 and compacted at revision 3.
+/// Requests of every kind that must be rejected, with the expected code and message. They assume a
+/// store with keys `a` to `e` and one lease, at revision 7 and compacted at revision 3.
 final class RefusedRequests {
-  /// The newest revision of the store.
+  /// The current revision of the store.
   static final long HEAD = 7;
 
   /// The compacted revision of the store.
@@ -59,7 +59,7 @@ final class RefusedRequests {
 
   private RefusedRequests() {}
 
-  /// A request and its expected answer.
+  /// A request and its expected error.
   record Refused(String name, Status.Code code, String text, Consumer<TestClient> request) {
     @Override
     public String toString() {

@@ -34,8 +34,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/// Connects to a member that demands certificates, and makes a mistake. Both sides must learn the
-/// reason: the client from what it reads, and the operator from one line of the log.
+/// Makes misconfigured connections to a member that requires client certificates. Both sides must
+/// learn the reason: the client from the response, and the operator from a single log line.
 class RejectedConnectionsIT {
   private static final String NAME = "user.example";
   private static final Duration PATIENCE = Duration.ofSeconds(30);
@@ -53,7 +53,7 @@ class RejectedConnectionsIT {
   @TempDir private static Path directory;
   private static ServerProcess server;
 
-  /// The ports of the member. Each has a listener of its own.
+  /// The member's ports. Each has its own listener.
   enum Listener {
     GRPC("client"),
     HTTP("client"),
@@ -107,17 +107,17 @@ class RejectedConnectionsIT {
     }
   }
 
-  /// The lines of the log about rejected connections.
+  /// Returns the log lines for rejected connections.
   private static Stream<MatchResult> rejections() throws IOException {
     return REJECTED.matcher(Files.readString(server.logFile())).results();
   }
 
   /// A connection that must be rejected.
   ///
-  /// @param client what the client presents; empty if it does not use TLS
-  /// @param host the host whose certificate the client expects
-  /// @param seen a pattern of what the client reads
-  /// @param reason a part of the log line
+  /// @param client the client's TLS context; empty for plaintext
+  /// @param host the host name the client expects in the server certificate
+  /// @param seen a pattern for what the client reads
+  /// @param reason a substring of the log line
   record Mistake(
       String name,
       Listener listener,
@@ -162,7 +162,7 @@ class RejectedConnectionsIT {
   }
 
   private static Stream<Mistake> onBothSides(Listener listener) {
-    // A member does not wait until the other one has read why it closes the connection.
+    // A member closes a peer connection without waiting for the peer to read the reason.
     String orLost = listener == Listener.PEERS ? "|Connection reset" : "";
     try {
       return Stream.of(
@@ -179,14 +179,14 @@ class RejectedConnectionsIT {
               presenting(AUTHORITY.issueExpired("user", NAME)),
               "certificate_expired" + orLost,
               "the certificate of CN=user has expired"),
-          // With another name, clients would not present the certificate at all.
+          // With a different CA name, clients would not present the certificate at all.
           new Mistake(
               "an authority that only has the same name",
               listener,
               presenting(new TestCertificateAuthority("authority").issue("user", NAME)),
               "unknown_ca" + orLost,
               "the certificate of CN=user is not accepted"),
-          // Last, because the next handshake uses the JDK's engine, whose alerts say less.
+          // Must be last: the next handshake uses the JDK engine, whose alerts are less specific.
           new Mistake(
               "no certificate",
               listener,
@@ -198,7 +198,7 @@ class RejectedConnectionsIT {
     }
   }
 
-  /// A client that trusts the server, and presents this certificate if there is one.
+  /// Returns a client context that trusts the server and presents the certificate, if any.
   private static SSLContext presenting(X509Bundle... certificate) throws GeneralSecurityException {
     SSLContext context = SSLContext.getInstance("TLS");
     context.init(
@@ -242,7 +242,7 @@ class RejectedConnectionsIT {
     assertThat(awaitRejection(refused)).contains("revoked");
   }
 
-  /// What a client has read, or the error that it got.
+  /// The data or error that a client received.
   private record Answer(int clientPort, String seen) {}
 
   private static Answer ask(Listener listener, Optional<SSLContext> client, String host)
@@ -271,7 +271,7 @@ class RejectedConnectionsIT {
     return socket;
   }
 
-  /// Waits for the line about this connection, and returns it.
+  /// Waits for the log line for this connection and returns it.
   private static String awaitRejection(Answer answer) throws Exception {
     String address = "127.0.0.1:" + answer.clientPort();
     await("a log line about " + answer)

@@ -3,8 +3,8 @@ package io.kvorum.e2e.badinput;
 import io.grpc.stub.StreamObserver;
 import java.util.concurrent.BlockingQueue;
 
-/// Puts the messages of a stream into a queue. How the stream ends is ignored: a test that waits
-/// for a missing message fails with a timeout.
+/// Adds the messages of a stream to a queue. Stream termination is ignored: a test that waits for a
+/// missing message times out.
 record Responses<T>(BlockingQueue<T> queue) implements StreamObserver<T> {
   static <T> StreamObserver<T> into(BlockingQueue<T> queue) {
     return new Responses<>(queue);
@@ -17,11 +17,11 @@ record Responses<T>(BlockingQueue<T> queue) implements StreamObserver<T> {
 
   @Override
   public void onError(Throwable error) {
-    // The reader then times out, and reports how far it came.
+    // The reader times out and reports how far it got.
   }
 
   @Override
   public void onCompleted() {
-    // The server ends these streams only after the client has ended them.
+    // The server closes these streams only after the client does.
   }
 }

@@ -16,7 +16,7 @@ import io.kvorum.proto.etcd.RangeRequest;
 import io.kvorum.proto.etcd.RangeResponse;
 import java.util.concurrent.TimeUnit;
 
-/// A connection to a server, with the few calls that these tests need.
+/// A minimal client for these tests.
 record TestClient(ManagedChannel channel) implements AutoCloseable {
   private static final int MAX_ANSWER_BYTES = 256 << 20;
   private static final long CALL_SECONDS = 20;
@@ -40,7 +40,7 @@ record TestClient(ManagedChannel channel) implements AutoCloseable {
     return LeaseGrpc.newBlockingStub(channel).withDeadlineAfter(CALL_SECONDS, TimeUnit.SECONDS);
   }
 
-  /// Writes a key, and returns the revision of the write.
+  /// Writes a key and returns the revision of the write.
   long put(String key, ByteString value) {
     PutRequest request =
         PutRequest.newBuilder().setKey(ByteString.copyFromUtf8(key)).setValue(value).build();
@@ -55,7 +55,7 @@ record TestClient(ManagedChannel channel) implements AutoCloseable {
     return kv().range(RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8(key)).build());
   }
 
-  /// The hash of all keys and values, with the revisions to which it belongs.
+  /// Returns the hash of all keys and values, with the revisions it covers.
   HashKVResponse hash() {
     return MaintenanceGrpc.newBlockingStub(channel)
         .withDeadlineAfter(CALL_SECONDS, TimeUnit.SECONDS)

@@ -1,6 +1,6 @@
-/// Tests a real server with bad requests, bad connections, clients that never read, and data
-/// directories that it cannot use. The server must refuse with the documented texts, stay within
-/// its memory limits, and lose no data.
+/// Tests a real server with invalid requests, broken connections, clients that never read, and
+/// unusable data directories. The server must return the documented errors, stay within its memory
+/// limits, and lose no data.
 @NullMarked
 package io.kvorum.e2e.badinput;
 

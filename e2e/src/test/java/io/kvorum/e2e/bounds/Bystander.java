@@ -2,11 +2,11 @@ package io.kvorum.e2e.bounds;
 
 import java.util.concurrent.TimeUnit;
 
-/// A client that makes one call after the other, and measures the longest time that it had to wait.
+/// A client that makes sequential calls and records the maximum latency.
 final class Bystander implements AutoCloseable {
   private static final long PAUSE_MILLIS = 20;
 
-  /// The pause before another attempt, as in real clients.
+  /// The backoff before a retry, as in real clients.
   private static final long PAUSE_AFTER_FAILURE_MILLIS = 100;
 
   private final String name;
@@ -25,7 +25,7 @@ final class Bystander implements AutoCloseable {
 
   /// Starts a client.
   ///
-  /// @param call makes one call; throws if it is refused or its answer is wrong
+  /// @param call makes one call; throws if it is rejected or the response is wrong
   static Bystander start(String name, Runnable call) {
     Bystander bystander = new Bystander(name, call);
     bystander.thread.start();
@@ -48,16 +48,16 @@ final class Bystander implements AutoCloseable {
         TimeUnit.MILLISECONDS.sleep(pauseMillis);
       }
     } catch (InterruptedException e) {
-      // The test has ended.
+      // The test is over.
     }
   }
 
-  /// How many calls were answered. May be called only after [#close].
+  /// Returns the number of successful calls. Call only after [#close].
   long calls() {
     return calls;
   }
 
-  /// How many calls failed. May be called only after [#close].
+  /// Returns the number of failed calls. Call only after [#close].
   long failures() {
     return failures;
   }
@@ -68,7 +68,7 @@ final class Bystander implements AutoCloseable {
         .formatted(name, longestNanos / 1_000_000, calls, failures);
   }
 
-  /// Ends the client after its current call.
+  /// Stops the client after its current call.
   @Override
   public void close() {
     stopped = true;

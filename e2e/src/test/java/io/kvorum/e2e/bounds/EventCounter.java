@@ -18,8 +18,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
-/// Watches many keys with their previous pairs on a connection of its own. Counts the events that
-/// delete them, and checks their order.
+/// Watches many keys with `prev_kv` on a dedicated connection. Counts the delete events and checks
+/// their order.
 final class EventCounter implements AutoCloseable {
   private static final long PATIENCE_SECONDS = 120;
 
@@ -52,24 +52,24 @@ final class EventCounter implements AutoCloseable {
     assertThat(created.await(PATIENCE_SECONDS, TimeUnit.SECONDS)).isTrue();
   }
 
-  /// Watches all events from `startRevision` on. 0 means the next revision.
+  /// Watches from `startRevision`; 0 means the next revision.
   static EventCounter since(ServerProcess server, SmallKeys keys, long startRevision)
       throws InterruptedException {
     return new EventCounter(server, keys, startRevision, Integer.MAX_VALUE);
   }
 
-  /// Creates a watch, reads the confirmation, and nothing after that.
+  /// Creates a watch and stops reading after the created response.
   static EventCounter thatReadsNothing(ServerProcess server, SmallKeys keys)
       throws InterruptedException {
     return new EventCounter(server, keys, 0, 1);
   }
 
-  /// Waits until one response has deleted all keys, and returns its revision.
+  /// Waits for a single response that deletes all keys, and returns its revision.
   long allDeletedAt() throws Exception {
     return allDeletedAt.get(PATIENCE_SECONDS, TimeUnit.SECONDS);
   }
 
-  /// Whether any response with events has come.
+  /// Returns whether any events have arrived.
   boolean isTold() {
     return allDeletedAt.isDone();
   }

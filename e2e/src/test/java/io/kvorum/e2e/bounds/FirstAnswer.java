@@ -3,7 +3,7 @@ package io.kvorum.e2e.bounds;
 import io.grpc.stub.StreamObserver;
 import java.util.concurrent.CompletableFuture;
 
-/// Completes a future with the first answer of a stream, or with the error that ended it.
+/// Completes a future with the first response of a stream, or with its error.
 record FirstAnswer<T>(CompletableFuture<T> first) implements StreamObserver<T> {
   @Override
   public void onNext(T answer) {

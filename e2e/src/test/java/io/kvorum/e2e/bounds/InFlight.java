@@ -5,7 +5,7 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
-/// Limits how many requests wait for their answers at the same time.
+/// Limits the number of in-flight requests.
 final class InFlight {
   private final int most;
   private final Semaphore free;
@@ -16,7 +16,7 @@ final class InFlight {
     this.free = new Semaphore(most);
   }
 
-  /// Waits until another request may be sent, and returns the observer for its answer.
+  /// Blocks until another request can be sent, and returns the observer for its response.
   <T> StreamObserver<T> next() throws InterruptedException {
     free.acquire();
     return new StreamObserver<>() {
@@ -36,7 +36,7 @@ final class InFlight {
     };
   }
 
-  /// Waits for all answers. Fails if a request has failed.
+  /// Waits for all responses. Fails if any request failed.
   void finish() throws InterruptedException {
     free.acquire(most);
     Throwable error = failure.get();

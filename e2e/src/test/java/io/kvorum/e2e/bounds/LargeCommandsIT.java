@@ -42,7 +42,7 @@ class LargeCommandsIT {
   private static final int KEYS = Integer.getInteger("kvorum.large.keys", 100_000);
   private static final int ROUNDS = Integer.getInteger("kvorum.large.rounds", 0);
 
-  /// The JVM gives this variable precedence over the options of the command line.
+  /// This variable overrides the JVM's command-line options.
   private static final Map<String, String> SMALL_HEAP =
       Map.of("_JAVA_OPTIONS", "-Xmx80m -XX:NewSize=16m -XX:MaxNewSize=24m");
 
@@ -73,8 +73,8 @@ class LargeCommandsIT {
         "revoke", LARGE_LEASE, channel -> LeaseGrpc.newBlockingStub(channel).leaseRevoke(revoke));
   }
 
-  /// Runs the command on a Kvorum with a small heap. If `kvorum.large.rounds` is set, runs it
-  /// instead on an ordinary Kvorum and on etcd by turns.
+  /// Runs the command on Kvorum with a small heap. If `kvorum.large.rounds` is set, alternates
+  /// between a default Kvorum and etcd instead.
   private void compare(String name, long lease, Consumer<ManagedChannel> command) throws Exception {
     if (ROUNDS == 0) {
       run(name, ServerKind.KVORUM, lease, command);
@@ -181,7 +181,8 @@ class LargeCommandsIT {
                 .build());
   }
 
-  /// Whether all keys are deleted. The read waits for the command as long as the server allows.
+  /// Returns whether all keys are deleted. The read blocks behind the command for as long as the
+  /// server allows.
   private static boolean isDone(ManagedChannel channel) {
     try {
       return count(channel, 0).getCount() == 0;

@@ -14,14 +14,14 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Deletes all keys of a prefix at once while clients watch them. The events of a single watcher
-/// would not fit into the server's heap (decision 20).
+/// Deletes a whole prefix in one request while clients watch it. Even one watcher's events would
+/// not fit in the server's heap (decision 20).
 @Tag("slow")
 class LargeDeleteWatchIT {
   private static final int READERS = 4;
   private static final SmallKeys KEYS = new SmallKeys("registry/pods/namespace/", 200_000);
 
-  /// The JVM gives this variable precedence over the options of the command line.
+  /// This variable overrides the JVM's command-line options.
   private static final Map<String, String> SMALL_HEAP =
       Map.of("_JAVA_OPTIONS", "-Xmx112m -XX:NewSize=16m -XX:MaxNewSize=24m");
 
@@ -43,8 +43,7 @@ class LargeDeleteWatchIT {
   }
 
   /// Deletes all keys while clients watch them, and returns the revision of the delete. Does not
-  /// need the answer to the delete: on a slow machine the request may time out, although it is
-  /// carried out.
+  /// rely on the delete response: on a slow machine the request can time out and still be applied.
   private static long deleteWhileWatched(ServerProcess server) throws Exception {
     ManagedChannel channel = server.newChannel();
     KEYS.load(channel);

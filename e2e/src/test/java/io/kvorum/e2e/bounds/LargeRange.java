@@ -15,16 +15,16 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 
-/// Reads [LargeValues] with `KV.Range`. It checks each pair when it arrives and does not keep it,
-/// so this process can read many large answers at once.
+/// Reads [LargeValues] with `KV.Range`. Each key-value is verified and discarded as it arrives, so
+/// this process can read many large responses concurrently.
 final class LargeRange {
   private static final int PAIR_TAG =
       (RangeResponse.KVS_FIELD_NUMBER << 3) | WireFormat.WIRETYPE_LENGTH_DELIMITED;
 
   private LargeRange() {}
 
-  /// Reads `count` values from number `first` on in one answer. Returns how many of them were
-  /// right.
+  /// Reads `count` values starting at index `first` in one response, and returns the number that
+  /// were correct.
   static int read(Channel channel, int first, int count) {
     MethodDescriptor<RangeRequest, RangeResponse> range = KVGrpc.getRangeMethod();
     MethodDescriptor<RangeRequest, Integer> method =

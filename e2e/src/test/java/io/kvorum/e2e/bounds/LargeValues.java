@@ -9,17 +9,16 @@ import io.kvorum.proto.mvcc.KeyValue;
 import java.util.Locale;
 import java.util.SplittableRandom;
 
-/// One GiB of data under one prefix: values of 1 MiB that are all different and cannot be
-/// compressed.
+/// 1 GiB of data under one prefix, as distinct, incompressible 1 MiB values.
 final class LargeValues {
   static final int COUNT = 1024;
   static final int VALUE_BYTES = 1 << 20;
 
-  /// How many puts may be in progress. Together they are a quarter of the entries that the server
-  /// lets wait between commit and apply before it refuses writes.
+  /// The maximum number of in-flight puts. They add up to a quarter of the apply backlog at which
+  /// the server rejects writes.
   private static final int IN_FLIGHT = 8;
 
-  /// Each value is another part of these random bytes.
+  /// Each value is a different slice of these random bytes.
   private static final ByteString RANDOM = random(2 * VALUE_BYTES);
 
   private LargeValues() {}
@@ -34,7 +33,7 @@ final class LargeValues {
     puts.finish();
   }
 
-  /// A request for `count` values from number `first` on.
+  /// Returns a request for `count` values starting at index `first`.
   static RangeRequest range(int first, int count) {
     return RangeRequest.newBuilder().setKey(key(first)).setRangeEnd(key(first + count)).build();
   }

@@ -23,10 +23,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Large answers must cost the server a bounded amount of memory, however much the clients request.
+/// Server memory for large responses must stay bounded no matter how much clients request.
 ///
-/// The data is written once. Each test starts a new server on it, so that no test profits from
-/// memory that an earlier one has already claimed.
+/// The data is written once. Each test starts a new server on it, so no test benefits from memory
+/// allocated by an earlier one.
 @Tag("slow")
 class MemoryBoundsIT {
   private static final long MIB = 1 << 20;
@@ -77,7 +77,7 @@ class MemoryBoundsIT {
     }
   }
 
-  /// Reads all values, and pauses after each message. Returns how many values were right.
+  /// Reads all values, pausing after each message, and returns the number that were correct.
   private static int stream(ManagedChannel channel, Duration pause) throws InterruptedException {
     Iterator<RangeStreamResponse> chunks =
         KVGrpc.newBlockingStub(channel).rangeStream(LargeValues.range(0, LargeValues.COUNT));

@@ -4,8 +4,7 @@ import io.kvorum.e2e.ServerProcess;
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;
 
-/// Measures a server's resident memory (`VmRSS`) every few milliseconds, and keeps the highest
-/// value.
+/// Samples a server's resident memory (`VmRSS`) every few milliseconds and tracks the peak.
 final class ResidentMemory implements AutoCloseable {
   private static final long SAMPLE_MILLIS = 2;
   private static final long STILL_BYTES = 1 << 20;
@@ -25,8 +24,8 @@ final class ResidentMemory implements AutoCloseable {
     this.sampler = Thread.ofPlatform().name("resident-memory").daemon().unstarted(this::sample);
   }
 
-  /// Waits until the memory has not changed for a while, and then starts to measure. So unfinished
-  /// work from before, such as the compaction of files, does not influence the result.
+  /// Waits for memory usage to stabilize, then starts sampling, so that leftover work such as file
+  /// compactions does not skew the result.
   static ResidentMemory watch(ServerProcess server) throws IOException, InterruptedException {
     ResidentMemory memory = new ResidentMemory(server, settledBytes(server));
     memory.sampler.start();
@@ -56,7 +55,7 @@ final class ResidentMemory implements AutoCloseable {
         TimeUnit.MILLISECONDS.sleep(SAMPLE_MILLIS);
       }
     } catch (IOException | InterruptedException e) {
-      // The server has ended, which the test itself notices.
+      // The server has exited; the test detects that separately.
     }
   }
 
@@ -64,7 +63,7 @@ final class ResidentMemory implements AutoCloseable {
     return startBytes;
   }
 
-  /// By how much the memory has grown at most since the start.
+  /// Returns the peak growth since the start.
   long riseBytes() {
     return peakBytes - startBytes;
   }

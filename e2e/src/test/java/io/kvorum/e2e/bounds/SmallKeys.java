@@ -39,8 +39,7 @@ record SmallKeys(String prefix, int count) {
     return ByteString.copyFromUtf8(prefix + Integer.toString(1_000_000_000 + number).substring(1));
   }
 
-  /// A request for the keys from `number` on. `limit` is the largest number of pairs; 0 means no
-  /// limit.
+  /// Returns a request for the keys starting at `number`. A `limit` of 0 means no limit.
   RangeRequest from(int number, int limit) {
     return RangeRequest.newBuilder()
         .setKey(key(number))

@@ -29,14 +29,14 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Calls that wait for a lock must cost the server little memory, and no threads.
+/// Calls blocked on a lock must use little server memory and no threads.
 class WaitingLocksIT {
   private static final int CALLS = 6_000;
   private static final long BYTES_PER_CALL = 16 << 10;
   private static final int OPERATIONS = 100;
   private static final Duration PATIENCE = Duration.ofMinutes(2);
 
-  /// Threads that start by themselves, whatever the clients do.
+  /// Threads that start regardless of client activity.
   private static final int OTHER_THREADS = 8;
 
   @TempDir private Path directory;
@@ -76,7 +76,7 @@ class WaitingLocksIT {
               answer -> assertThat(answer.getKey().startsWith(name(77))).isTrue());
       channel.shutdownNow();
       ManagedChannel later = server.newChannel();
-      // The holders without number 77, and the lock that its successor has got.
+      // All holders except number 77, plus the lock its successor acquired.
       awaitKeys(KVGrpc.newBlockingStub(later), CALLS);
       later.shutdownNow();
     }

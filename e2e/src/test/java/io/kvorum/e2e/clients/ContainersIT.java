@@ -128,8 +128,7 @@ class ContainersIT {
     return Client.builder(endpoints).callTimeout(PATIENCE).build();
   }
 
-  /// Writes through each of the members. If the leader fails, one write may be lost; then it is
-  /// repeated.
+  /// Writes through each member. A write lost to a leader failure is retried.
   private static void put(String key, KvorumContainer... members) {
     for (KvorumContainer member : members) {
       try (Client client = client(member)) {
@@ -193,7 +192,7 @@ class ContainersIT {
     put("from Java", member);
   }
 
-  /// The kernel kills a process that needs more memory than its container has.
+  /// The kernel kills a process that exceeds its container's memory limit.
   @Test
   @Tag("soak")
   void manyKeys_writtenWithLittleMemory_areAllThere() throws Exception {

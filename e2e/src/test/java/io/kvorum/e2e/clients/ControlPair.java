@@ -19,11 +19,10 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/// Runs the same commands twice, and compares what they print: with two clients, or on two servers.
+/// Runs each command twice, with two clients or against two servers, and compares the output.
 ///
-/// Both servers advertise the same URLs, so they have the same ids. Values that still differ are
-/// replaced before the comparison: ports, ids of leases, and times. Log lines of etcdctl are
-/// ignored.
+/// Both servers advertise the same URLs, so they have the same IDs. Values that still differ
+/// (ports, lease IDs and timings) are masked before the comparison. etcdctl log lines are ignored.
 final class ControlPair implements AutoCloseable {
   private static final String SAME_PEER = "http://127.0.0.1:2380";
   private static final Pattern LOG_LINE = Pattern.compile("(?m)^\\{\"level\":.*\n");
@@ -32,15 +31,15 @@ final class ControlPair implements AutoCloseable {
   private static final Pattern SECONDS_LEFT =
       Pattern.compile("(?<=remaining\\(|\"ttl\":|\"TTL\" : )\\d+");
 
-  /// The random part at the end of a lock's key.
+  /// The random suffix of a lock key.
   private static final Pattern LOCK_KEY = Pattern.compile("(?<=/)[0-9a-f]{12,16}\\b");
 
-  /// The list of members. Its order depends on the ids, which depend on the second in which a
-  /// member was added.
+  /// The member list. Its order depends on the IDs, which depend on the second in which each member
+  /// was added.
   private static final Pattern MEMBERS = Pattern.compile("(?<=ETCD_INITIAL_CLUSTER=\")[^\"]*");
 
-  /// What two servers measure, their patch releases, and the hashes of their stores, which have
-  /// different formats.
+  /// Server-specific values: measurements, patch versions, and store hashes, which differ because
+  /// the storage formats do.
   private static final Pattern OF_ITS_STORE =
       Pattern.compile(
           "\\d+(\\.\\d+)? ?(B|kB|MB|%)(?=,| )"
@@ -48,10 +47,10 @@ final class ControlPair implements AutoCloseable {
               + "|(?<=\"(dbSize|dbSizeInUse|raftIndex|raftAppliedIndex|hash)\":)\\d+"
               + "|(?<=\"(DBSize|DBSizeInUse|RaftIndex|RaftAppliedIndex|Hash)\" : )\\d+");
 
-  /// What is between two columns, in lines and in tables.
+  /// The column separator in plain and table output.
   private static final String GAP = "(?:, | +\u00e2\u0094\u0082 +)";
 
-  /// The same hashes, and the indexes of the log, in columns.
+  /// Store hashes and Raft indexes in column output.
   private static final Pattern HASH_COLUMN =
       Pattern.compile("(\\{port}" + GAP + ")\\d+(?=" + GAP + "\\d+[^\\d\\n]*\\n)");
 
@@ -69,9 +68,9 @@ final class ControlPair implements AutoCloseable {
 
   /// What is compared.
   enum Kind {
-    /// `kvorum ctl` with etcdctl, each on a Kvorum server of its own.
+    /// `kvorum ctl` against etcdctl, each with its own Kvorum server.
     CLIENTS(ServerKind.KVORUM, ControlProgram.KVORUM_CTL),
-    /// Kvorum with etcd. Both are asked by etcdctl.
+    /// Kvorum against etcd, both queried with etcdctl.
     SERVERS(ServerKind.ETCD, ControlProgram.ETCDCTL);
 
     private final ServerKind modelServer;
@@ -97,7 +96,7 @@ final class ControlPair implements AutoCloseable {
             kind.comparedClient, ServerKind.KVORUM, Files.createDirectory(directory.resolve("b")));
   }
 
-  /// One program with its server, and the ids that only this server has.
+  /// A client, its server, and the IDs specific to that server.
   private static final class Side implements AutoCloseable {
     private final ServerProcess server;
     private final ExternalProgram program;
@@ -143,7 +142,7 @@ final class ControlPair implements AutoCloseable {
     private String withoutOwn(String text) {
       String same = LOG_LINE.matcher(text).replaceAll("");
       for (Map.Entry<String, Long> id : ids.entrySet()) {
-        // Short ids of leases are filled up with zeros, and those of members with spaces.
+        // Short lease IDs are padded with zeros, short member IDs with spaces.
         same =
             same.replace("%016x".formatted(id.getValue()), id.getKey())
                 .replace("%16x".formatted(id.getValue()), id.getKey())
@@ -167,8 +166,7 @@ final class ControlPair implements AutoCloseable {
     }
   }
 
-  /// Runs a command with both programs. `{endpoint}` and the names of learned ids are replaced in
-  /// its words.
+  /// Runs a command on both sides, substituting `{endpoint}` and captured IDs in the arguments.
   void compare(String... words) throws IOException, InterruptedException {
     compareWithInput("", words);
   }
@@ -178,7 +176,7 @@ final class ControlPair implements AutoCloseable {
     compare(all, model.run(input, all), compared.run(input, all));
   }
 
-  /// Like [#compareWithInput], but the input stays open until the programs end.
+  /// Like [#compareWithInput], but keeps stdin open until the commands exit.
   void compareWithOpenInput(String input, String... words)
       throws IOException, InterruptedException {
     List<String> all = List.of(words);
@@ -188,8 +186,8 @@ final class ControlPair implements AutoCloseable {
         compared.program.runWithOpenInput(input, all));
   }
 
-  /// Like [#compare(String...)], for commands that run until they are interrupted. They are
-  /// interrupted when they have printed something.
+  /// Like [#compare(String...)], for commands that run until interrupted. They are interrupted
+  /// after their first output.
   void compareInterrupted(String... words) throws IOException, InterruptedException {
     List<String> all = List.of(words);
     compare(all, model.program.runUntilItPrints(all), compared.program.runUntilItPrints(all));
@@ -225,13 +223,13 @@ final class ControlPair implements AutoCloseable {
     return same.contains(FRAME) ? withoutWidths(same) : same;
   }
 
-  /// Removes differences in the width of columns.
+  /// Normalizes column widths.
   private static String withoutWidths(String table) {
     return table.replaceAll(" +", " ").replaceAll("(" + FRAME + ")+", FRAME);
   }
 
-  /// Compares the exit status and the first line of the error. What follows is the help, which is
-  /// different in `kvorum ctl`.
+  /// Compares the exit status and the first line of the error. The usage text that follows differs
+  /// in `kvorum ctl`.
   void compareFirstLine(String... words) throws IOException, InterruptedException {
     List<String> all = List.of(words);
     compare(all, firstLine(model.run("", all)), firstLine(compared.run("", all)));
@@ -241,9 +239,9 @@ final class ControlPair implements AutoCloseable {
     return new Printed(streams.status(), "", streams.errors().lines().findFirst().orElse(""));
   }
 
-  /// Like [#compare(String...)], and stores the id that each program prints under `{name}`.
+  /// Like [#compare(String...)], and captures the ID that each side prints as `{name}`.
   ///
-  /// @param pattern finds the id as its group `hex`, or else as `decimal`
+  /// @param pattern matches the ID in its `hex` or `decimal` group
   void learn(String name, String pattern, String... words)
       throws IOException, InterruptedException {
     List<String> all = List.of(words);
@@ -254,7 +252,7 @@ final class ControlPair implements AutoCloseable {
     compare(all, ofModel, ofCompared);
   }
 
-  /// Fails if any of the comparisons has found a difference.
+  /// Fails if any comparison found a difference.
   void assertSame() {
     assertThat(differences).as(() -> String.join("\n", differences)).isEmpty();
   }

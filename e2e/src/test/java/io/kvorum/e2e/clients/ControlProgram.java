@@ -2,12 +2,12 @@ package io.kvorum.e2e.clients;
 
 import java.nio.file.Path;
 
-/// A command line client. Both accept the same arguments and print the same output.
+/// A command-line client. Both accept the same arguments and print the same output.
 enum ControlProgram {
   ETCDCTL,
   KVORUM_CTL;
 
-  /// Returns the program, or skips the test if it is missing.
+  /// Returns the executable, or skips the test if it is missing.
   ExternalProgram in(Path directory) {
     return switch (this) {
       case ETCDCTL -> ExternalProgram.etcdctl(directory);

@@ -20,9 +20,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// Clients that present a certificate use a member that demands one. gRPC and HTTP share its port.
+/// Tests clients against a member that requires client certificates. gRPC and HTTP share one port.
 class EncryptedClientsIT {
-  /// How often a gRPC client that waits a second, and then ever longer, can connect in 5 s.
+  /// The most connection attempts a gRPC client can make in 5 s when its backoff starts at one
+  /// second.
   private static final long MOST_ATTEMPTS = 5;
 
   @TempDir private static Path directory;
@@ -35,7 +36,7 @@ class EncryptedClientsIT {
   static void start() throws Exception {
     TestCertificateAuthority authority = new TestCertificateAuthority("authority");
     user = authority.issueTo(directory.resolve("user"), "user");
-    socketUrl = "unixs://" + directory.resolve("localhost"); // etcdctl expects this host's name
+    socketUrl = "unixs://" + directory.resolve("localhost"); // etcdctl expects this host name
     server =
         ServerProcess.withTls(
             directory,
@@ -70,7 +71,7 @@ class EncryptedClientsIT {
     }
   }
 
-  /// gRPC recognizes an answer in HTTP/1. It then waits longer before each new attempt to connect.
+  /// gRPC recognizes an HTTP/1 response and backs off between connection attempts.
   @Test
   void etcdctl_withoutTls_reportsTheReason_andConnectsRarely() throws Exception {
     String output =

@@ -24,7 +24,7 @@ import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/// Runs the current etcdctl, and `kvorum ctl`, which can replace it, against Kvorum and etcd. All
+/// Runs the current etcdctl and its drop-in replacement `kvorum ctl` against Kvorum and etcd. All
 /// four combinations must give the same results.
 @ParameterizedClass
 @MethodSource("pairs")
@@ -202,7 +202,7 @@ class EtcdctlIT {
     assertThat(outcome.output()).containsPattern("Error: .+\n$").doesNotContain("\tat ");
   }
 
-  /// The newest revision of the server.
+  /// Returns the server's current revision.
   private static String revision() throws Exception {
     return first("\"revision\":([0-9]+)", etcdctl.succeed("get", "none", "-w", "json"));
   }

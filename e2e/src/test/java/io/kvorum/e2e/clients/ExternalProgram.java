@@ -16,9 +16,9 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 
-/// Runs a program of this machine.
+/// Runs a locally installed program.
 ///
-/// @param command the command that starts it, without arguments
+/// @param command the command line, without arguments
 record ExternalProgram(List<String> command, Path directory, Map<String, String> environment) {
   private static final Duration LIMIT = Duration.ofMinutes(4);
 
@@ -31,7 +31,7 @@ record ExternalProgram(List<String> command, Path directory, Map<String, String>
     return new ExternalProgram(List.of(executable.toString()), directory, Map.of());
   }
 
-  /// Finds the program `name`. If it is missing, skips the test and says what to install.
+  /// Finds the program `name`, or skips the test with installation instructions.
   static ExternalProgram required(String name, String remedy, Path directory) {
     var found = Processes.find(name);
     assumeTrue(found.isPresent(), "needs " + name + ": " + remedy);
@@ -54,8 +54,7 @@ record ExternalProgram(List<String> command, Path directory, Map<String, String>
             "-XX:+UseSerialGC",
             "-XX:TieredStopAtLevel=1",
             "-Xshare:auto",
-            // The first run stores the loaded classes in an archive, which halves the time of later
-            // runs.
+            // The first run writes a class data archive, which speeds up later runs.
             "-XX:-PrintWarnings", // the JVM warns whenever it cannot use the archive
             "-XX:+AutoCreateSharedArchive",
             "-XX:SharedArchiveFile=" + root.resolve("target/ctl-classes.jsa"),
@@ -75,10 +74,10 @@ record ExternalProgram(List<String> command, Path directory, Map<String, String>
     return new ExternalProgram(command, directory, more);
   }
 
-  /// The exit status of a run, and everything that it printed on both streams.
+  /// The exit status and the combined stdout and stderr of a run.
   record Outcome(int status, String output) {}
 
-  /// Runs the program to its end, with an empty standard input.
+  /// Runs the program to completion with empty stdin.
   Outcome run(String... arguments) throws IOException, InterruptedException {
     return run("", List.of(arguments));
   }
@@ -95,7 +94,7 @@ record ExternalProgram(List<String> command, Path directory, Map<String, String>
     try (var standardInput = process.getOutputStream()) {
       standardInput.write(input.getBytes(StandardCharsets.UTF_8));
     } catch (IOException e) {
-      // The program has ended without reading its input. The test checks its status and output.
+      // The program exited without reading its input. The test checks its status and output.
     }
   }
 
@@ -106,15 +105,15 @@ record ExternalProgram(List<String> command, Path directory, Map<String, String>
     }
   }
 
-  /// The exit status of a run, and what it printed on each stream, one `char` per byte.
+  /// The exit status, stdout and stderr of a run, one `char` per byte.
   record Printed(int status, String output, String errors) {}
 
-  /// Like [#run(String, List)], but keeps the two streams apart.
+  /// Like [#run(String, List)], but captures stdout and stderr separately.
   Printed runApart(String input, List<String> arguments) throws IOException, InterruptedException {
     return runApart(arguments, (process, output) -> feed(input, process));
   }
 
-  /// Like [#runApart(String, List)], but the input stays open until the program ends.
+  /// Like [#runApart(String, List)], but keeps stdin open until the program exits.
   Printed runWithOpenInput(String input, List<String> arguments)
       throws IOException, InterruptedException {
     return runApart(
@@ -126,7 +125,7 @@ record ExternalProgram(List<String> command, Path directory, Map<String, String>
         });
   }
 
-  /// Interrupts the program, like Ctrl-C, when it has printed something.
+  /// Interrupts the program, like Ctrl-C, after its first output.
   Printed runUntilItPrints(List<String> arguments) throws IOException, InterruptedException {
     return runApart(
         arguments,
@@ -161,7 +160,7 @@ record ExternalProgram(List<String> command, Path directory, Map<String, String>
         Files.readString(errors, StandardCharsets.ISO_8859_1));
   }
 
-  /// Starts the program so that the caller can read its output. The caller must end it.
+  /// Starts the program so that the caller can read its output. The caller must stop it.
   Process startReadable(List<String> arguments) throws IOException {
     return builder(arguments).start();
   }
@@ -179,7 +178,7 @@ record ExternalProgram(List<String> command, Path directory, Map<String, String>
     return builder.redirectErrorStream(true);
   }
 
-  /// Runs the program, and fails if its exit status is not 0.
+  /// Runs the program and fails on a nonzero exit status.
   String succeed(String... arguments) throws IOException, InterruptedException {
     Outcome outcome = run(arguments);
     assertThat(outcome.status())

@@ -9,10 +9,10 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Generates clients in other languages from `proto/`, as users do, and tries them on servers.
+/// Generates clients in other languages from `proto/`, as users do, and runs them against servers.
 ///
-/// @param directory the directory for the generated code. Its folder `user` contains the
-///   certificates for servers whose endpoint begins with `https://`
+/// @param directory the output directory. Its `user` subdirectory holds the certificates for
+///   `https://` endpoints
 record GeneratedStubs(Path directory) {
   private static final Path ROOT = Path.of(System.getProperty("kvorum.root", ".")).toAbsolutePath();
   private static final Path PROTO = ROOT.resolve("proto/src/main/proto");

@@ -13,8 +13,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Clients in other languages can be generated from `proto/`. They are tried on a server without
-/// TLS, and on one that demands certificates.
+/// Generates clients in other languages from `proto/` and runs them against a plaintext server and
+/// a mutual TLS server.
 @Tag("slow")
 class GeneratedStubsIT {
   private static final TestCertificateAuthority AUTHORITY =

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Runs grpcurl without any proto files. It learns the API from the server by reflection.
+/// Runs grpcurl without proto files, so it discovers the API through server reflection.
 class GrpcurlIT {
   @TempDir static Path directory;
   private static ExternalProgram grpcurl;

@@ -34,7 +34,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Tests jetcd, the etcd client that most JVM applications use, as it is published.
+/// Tests an unmodified jetcd, the etcd client most JVM applications use.
 class JetcdIT {
   private static final ByteSequence KEY = bytes("jetcd/k");
 

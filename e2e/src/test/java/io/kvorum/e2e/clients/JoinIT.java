@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Adds members with `--join`, and removes them with `kvorum leave`.
+/// Adds members with `--join` and removes them with `kvorum leave`.
 class JoinIT {
   private static final Duration PATIENCE = Duration.ofMinutes(2);
 
@@ -34,7 +34,7 @@ class JoinIT {
     servers.forEach(ServerProcess::close);
   }
 
-  /// Starts a member, and does not wait until it is healthy.
+  /// Starts a member without waiting for it to become healthy.
   private ServerProcess start(String name, String... flags) throws IOException {
     return start(name, Map.of(), flags);
   }

@@ -21,16 +21,16 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/// Sends the same JSON to an etcd and to a Kvorum, and compares the answers: their status, their
-/// content type, and their text without spaces.
+/// Sends the same JSON to etcd and Kvorum and compares the responses: status, content type, and
+/// body, ignoring whitespace.
 ///
-/// Both servers advertise the same URLs, so they have the same ids.
+/// Both servers advertise the same URLs, so they have the same IDs.
 final class JsonPair implements AutoCloseable {
   private static final String SAME_PEER = "http://127.0.0.1:2380";
   private static final Duration PATIENCE = Duration.ofSeconds(60);
 
-  /// A text in JSON, or spaces outside of texts. It takes many letters at once, because texts may
-  /// be too long for one step of the stack per letter.
+  /// Matches a JSON string, or whitespace outside strings. Consumes runs of characters, because one
+  /// stack frame per character would overflow on long strings.
   private static final Pattern TEXT_OR_SPACES =
       Pattern.compile("(\"(?:[^\"\\\\]++|\\\\.)*\")|\\s+");
 
@@ -42,12 +42,12 @@ final class JsonPair implements AutoCloseable {
   private final Set<String> compared = new TreeSet<>();
   private final List<String> differences = new ArrayList<>();
 
-  /// What a server has answered.
+  /// A server's response.
   private record Answer(int status, String type, String text) {
     private static final String TERM = "raft_term";
     private static final String VALUE = "(\"[^\"]*\"|\\d+|\\[[^\\]]*])";
 
-    /// Replaces the values of some fields, and removes spaces.
+    /// Masks the values of the given fields and strips whitespace.
     Answer without(String... varying) {
       String same =
           TEXT_OR_SPACES
@@ -60,14 +60,14 @@ final class JsonPair implements AutoCloseable {
       return new Answer(status, type, same);
     }
 
-    /// Leaves only the code of an error, if there is one.
+    /// Reduces an error response to its code.
     Answer codeAlone() {
       Matcher code = CODE.matcher(without().text());
       return new Answer(status, type, code.find() ? code.group() : "");
     }
   }
 
-  /// One server, and the token with which its client has logged in.
+  /// A server and its client's auth token.
   private static final class Side implements AutoCloseable {
     private final ServerProcess server;
     private final HttpClient client = HttpClient.newHttpClient();
@@ -87,7 +87,7 @@ final class JsonPair implements AutoCloseable {
       return URI.create(scheme + "://" + server.endpoint() + path);
     }
 
-    /// Returns the answer, or its first lines if it may go on for ever.
+    /// Returns the response, or its first lines if it is an unbounded stream.
     Answer send(String method, String path, String json, long lines)
         throws IOException, InterruptedException {
       HttpRequest.Builder request =
@@ -119,13 +119,13 @@ final class JsonPair implements AutoCloseable {
     kvorum = new Side(ServerKind.KVORUM, Files.createDirectory(directory.resolve("kvorum")));
   }
 
-  /// Whether Kvorum has the method at this path. Asks with an empty request.
+  /// Returns whether Kvorum serves this path, by probing it with an empty request.
   boolean isServed(String path) throws Exception {
     String code = kvorum.send("POST", path, "{}", 1).codeAlone().text();
     return !code.equals("\"code\":12") && !code.equals("\"code\":5");
   }
 
-  /// Compares the answers to a POST.
+  /// Compares the responses to a POST.
   ///
   /// @param varying the fields whose values may differ
   void compare(String path, String json, String... varying) throws Exception {
@@ -136,7 +136,7 @@ final class JsonPair implements AutoCloseable {
     compared.add(path);
   }
 
-  /// Compares the first lines of answers that do not end.
+  /// Compares the first lines of streaming responses.
   void compareLines(int lines, String path, String json) throws Exception {
     note(
         path + " " + json,
@@ -145,7 +145,7 @@ final class JsonPair implements AutoCloseable {
     compared.add(path);
   }
 
-  /// Compares only the status and the code of the answers.
+  /// Compares only the status and error code.
   void compareCode(String method, String path, String json) throws Exception {
     note(
         method + " " + path + " " + json,
@@ -156,7 +156,7 @@ final class JsonPair implements AutoCloseable {
     }
   }
 
-  /// Opens a WebSocket to each server, sends these messages, and compares as many answers.
+  /// Opens a WebSocket to each server, sends the messages, and compares one response per message.
   void compareMessages(String path, String... messages) throws Exception {
     note(
         "WebSocket " + path,
@@ -172,7 +172,7 @@ final class JsonPair implements AutoCloseable {
     }
   }
 
-  /// Logs in. Later requests have the token.
+  /// Authenticates. Later requests carry the token.
   void logIn(String json) throws Exception {
     for (Side side : List.of(etcd, kvorum)) {
       Answer answer = side.send("POST", "/v3/auth/authenticate", json, Long.MAX_VALUE).without();
@@ -182,12 +182,12 @@ final class JsonPair implements AutoCloseable {
     }
   }
 
-  /// The paths whose answers were compared.
+  /// Returns the paths compared so far.
   Set<String> compared() {
     return compared;
   }
 
-  /// Fails if any of the comparisons has found a difference.
+  /// Fails if any comparison found a difference.
   void assertSame() {
     assertThat(differences).as(() -> String.join("\n", differences)).isEmpty();
   }

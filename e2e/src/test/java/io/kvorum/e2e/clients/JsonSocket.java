@@ -10,7 +10,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/// Collects the messages that come through a WebSocket.
+/// Collects the messages received on a WebSocket.
 final class JsonSocket implements WebSocket.Listener {
   private static final int PATIENCE_SECONDS = 60;
 
@@ -19,9 +19,10 @@ final class JsonSocket implements WebSocket.Listener {
 
   private JsonSocket() {}
 
-  /// Sends messages, each after the answer to the one before, and returns the answers in lines.
+  /// Sends the messages one at a time, waiting for each response, and returns the responses one per
+  /// line.
   ///
-  /// @param token travels as a subprotocol, as browsers have to send it; none if it is empty
+  /// @param token sent as a subprotocol, as browsers must do; omitted if empty
   static String exchange(URI uri, String token, String... messages) throws InterruptedException {
     JsonSocket answers = new JsonSocket();
     StringBuilder lines = new StringBuilder();

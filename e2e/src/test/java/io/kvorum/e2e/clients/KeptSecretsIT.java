@@ -24,15 +24,15 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Whoever reads the log or the data directory of a member must not find what would let him in.
-/// etcd 20941: tokens were logged.
+/// A member's log and data directory must not contain usable credentials. See etcd 20941, where
+/// tokens were logged.
 class KeptSecretsIT {
   private static final String PASSWORD = "correct-horse-battery-staple";
   private static final String NEXT_PASSWORD = "next-horse-battery-staple";
   private static final String MISTYPED_PASSWORD = "correct-house-battery-staple";
   private static final String KEY_FOR_TOKENS = "the secret with which all tokens are signed";
 
-  /// How the hashes of passwords begin, and how they do in Base64.
+  /// The password hash prefix, raw and in Base64.
   private static final String HASH = "$2a$";
 
   private static final String ENCODED_HASH = "JDJhJD";
@@ -63,8 +63,8 @@ class KeptSecretsIT {
     assertNowhere(KEY_FOR_TOKENS, token, token.substring(token.lastIndexOf('.') + 1));
   }
 
-  /// Starts a member that logs everything that it can log, among them each request and each command
-  /// as if they were slow. Logs in rightly and wrongly, and returns the token.
+  /// Starts a member with maximum logging, including every request and command as if it were slow.
+  /// Authenticates with correct and incorrect passwords, and returns the token.
   private String useAndStop(String tokens) throws IOException {
     try (ServerProcess server =
         ServerProcess.kvorum(
@@ -125,7 +125,7 @@ class KeptSecretsIT {
   private void assertNowhere(String... secrets) throws Exception {
     String log = Files.readString(home.resolve("server.log"));
     assertThat(log)
-        .contains("a login was refused", "request stats", "apply request took too long")
+        .contains("rejected authentication attempt", "request stats", "apply request took too long")
         .doesNotContain(HASH, ENCODED_HASH);
     assertThat(filesWith(ENCODED_HASH)).as("files with hashes, so the search works").isNotEmpty();
     for (String secret : List.of(PASSWORD, NEXT_PASSWORD, MISTYPED_PASSWORD)) {
@@ -136,7 +136,7 @@ class KeptSecretsIT {
     }
   }
 
-  /// Returns the files of the member that contain a text.
+  /// Returns the member's files that contain the string.
   private List<String> filesWith(String text) throws Exception {
     return grep.run("-rlaF", "-e", text, home.toString()).output().lines().toList();
   }

@@ -67,7 +67,7 @@ class KvorumClientIT {
     return ByteString.copyFromUtf8(text);
   }
 
-  /// Collects what a watch reports.
+  /// Records watch callbacks.
   private static final class Seen implements WatchListener {
     final BlockingQueue<Event> events = new LinkedBlockingQueue<>();
     final BlockingQueue<Long> progress = new LinkedBlockingQueue<>();
@@ -88,7 +88,7 @@ class KvorumClientIT {
       errors.add(reason);
     }
 
-    /// Takes events up to the revision `last`, and returns their revisions.
+    /// Consumes events up to revision `last` and returns their revisions.
     List<Long> revisionsUpTo(long last) throws InterruptedException {
       List<Long> revisions = new ArrayList<>();
       while (revisions.isEmpty() || revisions.getLast() < last) {

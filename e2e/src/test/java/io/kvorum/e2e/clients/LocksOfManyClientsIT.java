@@ -27,7 +27,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Go's client, which etcdctl uses, our client, and the service `Lock` exclude each other.
+/// Locks taken through the Go client (etcdctl), our client, and the `Lock` service are mutually
+/// exclusive.
 @Tag("slow")
 class LocksOfManyClientsIT {
   private static final Duration PATIENCE = Duration.ofMinutes(2);

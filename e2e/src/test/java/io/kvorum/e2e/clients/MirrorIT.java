@@ -39,8 +39,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Copies a running etcd to Kvorum with `kvorum mirror`. If there is no current etcd, the source is
-/// another Kvorum.
+/// Mirrors a running etcd to Kvorum with `kvorum mirror`. If no current etcd is installed, the
+/// source is another Kvorum.
 class MirrorIT {
   private static final Duration PATIENCE = Duration.ofMinutes(4);
 
@@ -117,7 +117,7 @@ class MirrorIT {
     }
   }
 
-  /// Returns the values and leases of all keys except for the mirror's own.
+  /// Returns the values and leases of all keys except the mirror's own.
   private static Map<String, String> pairs(Client client, long revision) {
     Map<String, String> pairs = new TreeMap<>();
     Get all = Get.prefix("").revision(revision);
@@ -130,7 +130,7 @@ class MirrorIT {
     return pairs;
   }
 
-  /// Returns all changes of each key that was written while a mirror followed the source.
+  /// Returns the history of each key written while the mirror was following the source.
   private static Map<String, List<String>> history(Client client) throws Exception {
     Map<String, List<String>> changes = new TreeMap<>();
     CompletableFuture<Void> complete = new CompletableFuture<>();
@@ -178,7 +178,7 @@ class MirrorIT {
     assertThat(MirrorProcess.start(directory, flags).refusal())
         .contains("key \"c\" was modified on the destination after the mirror stopped");
 
-    // Without the progress, this is like a cluster that was restored from a snapshot of the source.
+    // Without the progress key, this looks like a cluster restored from a snapshot of the source.
     var _ = atCopy.kv().delete("kvorum/mirror/").join();
     var _ = atSource.kv().put("d", "4").join();
     String restored = "--from-revision=" + replaced.sourceRevision();

@@ -14,7 +14,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/// A running `kvorum mirror`, and the lines that it has printed.
+/// A running `kvorum mirror` process and its output.
 final class MirrorProcess implements AutoCloseable {
   private static final Duration PATIENCE = Duration.ofMinutes(4);
   private static final Pattern EQUALITY =
@@ -46,7 +46,7 @@ final class MirrorProcess implements AutoCloseable {
     }
   }
 
-  /// Waits until all keys have been compared, so that the mirror follows the source.
+  /// Waits until the initial sync is complete and the mirror is following the source.
   MirrorProcess awaitFollowing() throws InterruptedException {
     return awaitLine("in sync at revision ");
   }
@@ -61,10 +61,10 @@ final class MirrorProcess implements AutoCloseable {
     return this;
   }
 
-  /// Two revisions at which the copied keys are the same.
+  /// A source revision and a destination revision at which the mirrored keys are identical.
   record Equality(long sourceRevision, long revision) {}
 
-  /// Asks the mirror to end, and returns what it prints then.
+  /// Stops the mirror gracefully and returns the revisions it prints.
   Equality stop() throws InterruptedException {
     terminate();
     assertThat(end()).as("%s", lines).isZero();
@@ -78,7 +78,7 @@ final class MirrorProcess implements AutoCloseable {
     boolean _ = process.toHandle().destroy(); // `process.destroy` would close its output
   }
 
-  /// Waits until the mirror ends by itself, and returns its last line.
+  /// Waits for the mirror to exit with an error and returns its last line.
   String refusal() throws InterruptedException {
     assertThat(end()).as("%s", lines).isOne();
     return lines.getLast();
@@ -94,7 +94,7 @@ final class MirrorProcess implements AutoCloseable {
     return lines;
   }
 
-  /// Sends SIGKILL, and returns when the process has ended.
+  /// Sends SIGKILL and waits for the process to exit.
   @Override
   public void close() {
     boolean _ = process.toHandle().destroyForcibly();

@@ -19,11 +19,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
 
-/// Writes up to 2,000 times per second: puts, deletes and transactions, some of them with leases
-/// that end, are revoked, or are kept alive.
+/// Issues up to 2,000 writes per second: puts, deletes and transactions, some with leases that
+/// expire, are revoked, or are kept alive.
 ///
-/// Keys that begin with [#OLD_KEYS] exist before the mirror begins, and change all the time. Those
-/// that begin with [#NEW_KEYS] are written after [#beginHistory].
+/// Keys under [#OLD_KEYS] exist before the mirror starts and change continuously. Keys under
+/// [#NEW_KEYS] are written after [#beginHistory].
 final class MirroredLoad implements AutoCloseable {
   static final String OLD_KEYS = "old/";
   static final String NEW_KEYS = "new/";
@@ -77,7 +77,7 @@ final class MirroredLoad implements AutoCloseable {
     }
   }
 
-  /// Waits until there is room for another request.
+  /// Blocks while too many requests are in flight.
   private void write(CompletableFuture<?> request) {
     free.acquireUninterruptibly();
     var _ =
@@ -121,7 +121,7 @@ final class MirroredLoad implements AutoCloseable {
       case 13 -> client.kv().put(prefix + "z" + random.nextInt(2), value);
       case 14 ->
           i % 5000 == 14
-              ? client.kv().delete(Delete.prefix(OLD_KEYS + "1")) // a thousand keys at once
+              ? client.kv().delete(Delete.prefix(OLD_KEYS + "1")) // a thousand keys in one request
               : client.kv().put(put);
       default -> client.kv().put(put);
     };
@@ -143,12 +143,12 @@ final class MirroredLoad implements AutoCloseable {
     return prefix + random.nextInt(prefix.equals(NEW_KEYS) ? NEW_COUNT : OLD_COUNT);
   }
 
-  /// From now on, also writes keys that did not exist before.
+  /// Starts writing new keys as well.
   void beginHistory() {
     prefix = NEW_KEYS;
   }
 
-  /// Waits until so many more requests have been carried out.
+  /// Waits for this many more requests to complete.
   void awaitMore(int requests) throws InterruptedException {
     int wanted = written.get() + requests;
     long deadlineNanos = System.nanoTime() + PATIENCE.toNanos();
@@ -159,7 +159,7 @@ final class MirroredLoad implements AutoCloseable {
     }
   }
 
-  /// Stops, and waits until all leases have ended except for those that are kept alive.
+  /// Stops and waits until only the leases being kept alive remain.
   void end() throws Exception {
     isEnding = true;
     result.get(PATIENCE.toSeconds(), TimeUnit.SECONDS);

@@ -14,7 +14,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Compares the API in JSON with etcd's (spec/api.md §6). Most keys are single letters: YQ== is a,
+/// Compares the JSON API with etcd's (spec/api.md §6). Most keys are single letters: YQ== is a,
 /// Yg== is b, Yw== is c.
 class SameJsonIT {
   private static final String ALL = "{\"key\":\"AA==\",\"range_end\":\"AA==\"}";
@@ -131,7 +131,8 @@ class SameJsonIT {
     both.compare("/v3/maintenance/hashkv", "{}", "hash");
     both.compare("/v3/maintenance/hash", "{}", "hash");
     both.compare("/v3/maintenance/transfer-leadership", "{\"targetID\":\"1\"}");
-    both.compareCode("POST", "/v3/maintenance/status", "{}"); // the others have sizes and versions
+    both.compareCode(
+        "POST", "/v3/maintenance/status", "{}"); // the responses contain sizes and versions
     both.compareCode("POST", "/v3/maintenance/defragment", "{}");
     both.compareCode("POST", "/v3/maintenance/snapshot", "{}");
     if (both.isServed("/v3/maintenance/downgrade")) {

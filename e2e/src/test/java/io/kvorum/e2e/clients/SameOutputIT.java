@@ -20,10 +20,10 @@ import org.junit.jupiter.params.provider.EnumSource;
 @EnumSource(ControlPair.Kind.class)
 class SameOutputIT {
 
-  /// Finds the id of a new lease in the forms `simple`, `fields` and `json`.
+  /// Matches the ID of a new lease in the `simple`, `fields` and `json` formats.
   private static final String GRANTED = "lease (?<hex>[0-9a-f]+)|\"ID\" ?: ?(?<decimal>\\d+)";
 
-  /// Finds the id of a new member.
+  /// Matches the ID of a new member.
   private static final String ADDED = "Member +(?<hex>[0-9a-f]+) added";
 
   private final ControlPair.Kind kind;

@@ -15,14 +15,14 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Compares the output of `kvorum ctl` and etcdctl for commands that ask several members. Both ask
-/// the same cluster, one after the other.
+/// Compares the output of `kvorum ctl` and etcdctl for commands that query several members. Both
+/// run against the same cluster, one after the other.
 @Tag("slow")
 class SameOutputOfClusterIT {
   private static final int SIZE = 3;
 
-  /// Values that may differ between two runs: ids, times, sizes, and numbers that grow with the log
-  /// or change with the leader.
+  /// Values that can differ between runs: IDs, timings, sizes, and numbers that depend on the log
+  /// length or the leader.
   private static final Pattern CHANGING =
       Pattern.compile(
           "[0-9a-f]{15,20}|\\d+(\\.\\d+)?(\u00c2\u00b5s|ms| B| kB)"
@@ -94,7 +94,7 @@ class SameOutputOfClusterIT {
     }
   }
 
-  /// The id of a member that is not the leader.
+  /// Returns the ID of a follower.
   private String follower() throws Exception {
     Pattern line = Pattern.compile("(?m)^[^,]+, ([0-9a-f]+), .* [kMG]?B, false, false, ");
     String status = etcdctl.runApart("", atAll("endpoint", "status")).output();

@@ -50,17 +50,17 @@ class StatedFeaturesIT {
           LockGrpc.getServiceDescriptor(),
           ElectionGrpc.getServiceDescriptor());
 
-  /// A message with field 1 of length 0. To a watch it means the creation of a watcher. An empty
-  /// message would get no answer there.
+  /// A message with an empty field 1, which Watch treats as a create request. An empty message
+  /// would get no response there.
   private static final byte[] EMPTY_FIELD = {0x0a, 0x00};
 
-  /// A message with field 1 of length 1. To an election it is a name that no lock has, so the calls
-  /// do not have to wait for a lock.
+  /// A message with a one-byte field 1. Election treats it as a name that no lock uses, so the
+  /// calls do not block.
   private static final byte[] NAME = {0x0a, 0x01, 'e'};
 
   @TempDir Path directory;
 
-  /// Returns what the table states for each service, method and path.
+  /// Returns the table's entry for each service, method and path.
   private static Map<String, String> stated() throws Exception {
     Map<String, String> stated = new TreeMap<>();
     Path page = Path.of(System.getProperty("kvorum.root", "."), "docs/reference/etcd.md");
@@ -103,7 +103,8 @@ class StatedFeaturesIT {
     assertThat(found).isEqualTo(expected);
   }
 
-  /// Whether the server knows the method. Sends bytes that are a valid request for every method.
+  /// Returns whether the server implements the method. Sends bytes that are a valid request for
+  /// every method.
   private static boolean isImplemented(ManagedChannel channel, MethodDescriptor<?, ?> method) {
     ClientCall<InputStream, InputStream> call =
         channel.newCall(

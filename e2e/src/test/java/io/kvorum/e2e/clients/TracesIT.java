@@ -9,7 +9,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// What the library for traces costs a member that does not use it (decision 31).
+/// Checks that a member with tracing disabled does not load the tracing library (decision 31).
 class TracesIT {
   @TempDir private Path directory;
 

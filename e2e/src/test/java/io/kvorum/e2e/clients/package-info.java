@@ -1,6 +1,6 @@
-/// Tests a real server with clients that others have written, or that users generate from our proto
-/// files. These clients know nothing of Kvorum. If a program is missing, its test is skipped and
-/// names the package to install.
+/// Tests a real server with third-party clients and clients generated from our proto files, none of
+/// which are Kvorum-aware. If a tool is missing, its test is skipped with the name of the package
+/// to install.
 @NullMarked
 package io.kvorum.e2e.clients;
 

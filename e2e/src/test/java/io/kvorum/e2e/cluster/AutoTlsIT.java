@@ -7,7 +7,7 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Members that make their certificates themselves.
+/// Tests members that generate self-signed certificates.
 class AutoTlsIT {
   @TempDir private Path directory;
 

@@ -33,8 +33,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Connects to the peer ports of a running cluster in ways that must be refused. The logs must give
-/// the reason, and the cluster must keep its leader and its term.
+/// Makes connections to a running cluster's peer ports that must be rejected. The reason must be
+/// logged, and the leader and term must not change.
 @Tag("slow")
 class BadPeersIT {
   private static final Duration PATIENCE = Duration.ofMinutes(2);
@@ -153,7 +153,7 @@ class BadPeersIT {
 
       copy.start(initialClusterFlag(cluster.members()));
 
-      assertRefusedStart(copy, "is running already at " + original.peerUrl());
+      assertRefusedStart(copy, "is already running at " + original.peerUrl());
     }
   }
 
@@ -249,7 +249,7 @@ class BadPeersIT {
     void speak(RawPeer peer) throws IOException;
   }
 
-  /// Sends something to every member. Each must close the connection and log the reason.
+  /// Runs the script against every member. Each must close the connection and log the reason.
   private static void assertRefused(String reason, Speech speech) throws Exception {
     for (ClusterMember member : cluster.members()) {
       Log log = Log.of(member);
@@ -261,8 +261,7 @@ class BadPeersIT {
     }
   }
 
-  /// A handshake that a member accepts: it names the right cluster, and a member that is not yet
-  /// known.
+  /// Returns an acceptable handshake: the correct cluster ID and a member that is not yet known.
   private static Handshake.Builder handshake() {
     return Handshake.newBuilder()
         .setProtocolVersion(1)
@@ -304,12 +303,12 @@ class BadPeersIT {
       return HandshakeReply.parseFrom(in.readNBytes(in.readInt()));
     }
 
-    /// Waits until the member has closed the connection.
+    /// Waits for the member to close the connection.
     void awaitClosed() throws IOException {
       try {
         assertThat(in.read()).isEqualTo(-1);
       } catch (java.net.SocketException _) {
-        // the member closed the connection before it had read everything
+        // the member closed the connection before reading everything
       }
     }
 
@@ -319,7 +318,7 @@ class BadPeersIT {
     }
   }
 
-  /// The part of a server's log that follows a certain moment.
+  /// A server's log from a given offset.
   private record Log(Path file, long offset) {
     static Log of(ClusterMember member) throws IOException {
       Path file = member.logFile();
@@ -330,7 +329,7 @@ class BadPeersIT {
       return new Log(file, 0);
     }
 
-    /// Waits for a line that contains all of the texts.
+    /// Waits for a line that contains all the given strings.
     void await(String... texts) {
       Polling.await("a log line with " + List.of(texts))
           .until(

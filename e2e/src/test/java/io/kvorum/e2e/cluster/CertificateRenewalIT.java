@@ -29,15 +29,15 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Replaces the certificate files of a running cluster and of its clients.
-/// `-Dkvorum.renewal.rounds` sets how often.
+/// Rotates the certificate files of a running cluster and its clients. `-Dkvorum.renewal.rounds`
+/// sets the number of rotations.
 @Tag("slow")
 class CertificateRenewalIT {
   private static final int ROUNDS = Integer.getInteger("kvorum.renewal.rounds", 2);
   private static final Duration PATIENCE = Duration.ofMinutes(1);
-  private static final String RENEWED = "\"msg\":\"certificates were renewed\",\"endpoint\":\"";
+  private static final String RENEWED = "\"msg\":\"reloaded certificates\",\"endpoint\":\"";
   private static final String UNUSABLE =
-      "\"msg\":\"cannot use the new certificates; the old ones stay in force\"";
+      "\"msg\":\"cannot use the new certificates; keeping the previous ones\"";
 
   @TempDir private Path directory;
 
@@ -109,14 +109,14 @@ class CertificateRenewalIT {
     void to(CertificateFiles own) throws IOException;
   }
 
-  /// Changes the files of the members, and then those of the clients.
+  /// Updates the members' files, then the clients'.
   private void change(Change change) throws Exception {
     changeMembers(change);
     change.to(ofClients);
     clients.present(ofClients.credentials());
   }
 
-  /// Changes the files of the members, and returns when all of them use the new ones.
+  /// Updates the members' files and waits until all members have reloaded them.
   private void changeMembers(Change change) throws Exception {
     List<Long> before = new ArrayList<>();
     for (ClusterMember member : cluster.members()) {
@@ -132,12 +132,12 @@ class CertificateRenewalIT {
     }
   }
 
-  /// How often the member has begun to use new files, for clients and for other members.
+  /// Returns the number of reloads on the member's client and peer listeners.
   private static long renewals(ClusterMember member) throws IOException {
     return member.countLogLines(RENEWED);
   }
 
-  /// Makes a revocation list unreadable. The next one repairs it.
+  /// Corrupts a CRL. The next update repairs it.
   private void breakOneFile() throws Exception {
     ClusterMember member = cluster.member(0);
 
@@ -151,8 +151,8 @@ class CertificateRenewalIT {
     clients.present(ofClients.credentials());
   }
 
-  /// Revokes a certificate whose owner is connected to all members. Returns how long it took until
-  /// all of them had closed the connection.
+  /// Revokes the certificate of a client connected to all members, and returns how long it took for
+  /// all of them to disconnect it.
   private Duration revokeOneClient(Path folder) throws Exception {
     X509Bundle revoked = authority.issue("revoked");
     CertificateFiles files = new CertificateFiles(folder, Replacement.PER_FILE, revoked, authority);
@@ -177,7 +177,7 @@ class CertificateRenewalIT {
     return Duration.ofNanos(endNanos - begunNanos);
   }
 
-  /// A watch that keeps a connection open, and notices its end.
+  /// A watch that holds a connection open and detects when it closes.
   private static final class Watch implements StreamObserver<WatchResponse> {
     final ManagedChannel channel;
     final CompletableFuture<WatchResponse> begun = new CompletableFuture<>();

@@ -14,7 +14,7 @@ import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Changes the clock that the program `date` sees.
+/// Shifts the clock as seen by the `date` command.
 class ClockJumpsIT {
   @TempDir private Path directory;
 

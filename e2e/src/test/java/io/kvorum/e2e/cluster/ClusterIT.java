@@ -17,8 +17,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Tests the simulated network with three members of etcd: only the connections that the test cuts
-/// are cut.
+/// Tests the simulated network with three etcd members: only the links that the test cuts are
+/// affected.
 @Tag("soak")
 class ClusterIT {
   private static final Duration ENOUGH = Duration.ofMinutes(2);
@@ -40,8 +40,8 @@ class ClusterIT {
     }
   }
 
-  /// Writes a key at one member. Repeats the request while it fails, because requests that were
-  /// sent to a lost leader are lost.
+  /// Writes a key through one member, retrying on failure because requests forwarded to a failed
+  /// leader are lost.
   private long put(int member, String value) {
     long deadlineNanos = System.nanoTime() + ENOUGH.toNanos();
     while (true) {

@@ -28,7 +28,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Checks that members notice when the data of one of them differs (spec/operations.md §5.9).
+/// Checks that members detect when one member's data has diverged (spec/operations.md §5.9).
 class CorruptionIT {
   private static final Duration ENOUGH = Duration.ofMinutes(2);
   private static final String COMPARED_AT_START = "--feature-gates=InitialCorruptCheck=true";
@@ -93,7 +93,7 @@ class CorruptionIT {
     assertThat(
             DamagedStore.change(
                 member.dataDirectory().resolve("member").resolve("db"), "right", "wrong"))
-        .as("rows of the newest state and of history")
+        .as("rows in the latest state and in history")
         .isEqualTo(2);
   }
 

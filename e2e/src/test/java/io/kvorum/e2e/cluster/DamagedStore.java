@@ -16,14 +16,14 @@ import org.rocksdb.RocksDBException;
 import org.rocksdb.RocksIterator;
 import org.rocksdb.WriteOptions;
 
-/// Changes the database of a stopped member as a faulty disk or program would: the data is wrong,
-/// but all checksums are right.
+/// Corrupts a stopped member's database as a faulty disk or a bug would: the data is wrong but all
+/// checksums are valid.
 final class DamagedStore {
   private DamagedStore() {}
 
-  /// Replaces `right` by `wrong`, which has the same length, in the values of all rows.
+  /// Replaces `right` with `wrong`, which has the same length, in every row value.
   ///
-  /// @return how many rows were changed
+  /// @return the number of rows changed
   static int change(Path database, String right, String wrong) throws RocksDBException {
     List<ColumnFamilyHandle> handles = new ArrayList<>();
     int changed = 0;

@@ -24,8 +24,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/// Starts the first members of a cluster without telling them of each other. They find each other
-/// by DNS, or through another cluster.
+/// Bootstraps a cluster without a static member list. The members discover each other through DNS
+/// or another cluster.
 class DiscoveryIT {
   private static final Duration PATIENCE = Duration.ofSeconds(60);
   private static final String DOMAIN = "kvorum.test";

@@ -62,10 +62,9 @@ class ForceNewClusterIT {
     cluster.close();
   }
 
-  /// What the cluster has acknowledged.
+  /// The writes that the cluster acknowledged.
   ///
-  /// @param keys in the order in which they were written; each has a revision of its own, beginning
-  ///   with 2
+  /// @param keys in write order; each has its own revision, starting at 2
   private record Acknowledged(List<String> keys, long lease) {}
 
   /// Kills a follower and later the leader while clients write. The survivor then holds everything
@@ -173,7 +172,7 @@ class ForceNewClusterIT {
     assertHas(written);
     assertThat(survivor.logFile()).content().contains("FORCING A NEW CLUSTER");
 
-    survivor.kill(); // its state was not yet flushed, so it applies the log again
+    survivor.kill(); // its state was not flushed yet, so it replays the log
     survivor.restart(FORCE);
     assertAlone();
     assertHas(written);
@@ -204,7 +203,7 @@ class ForceNewClusterIT {
     }
   }
 
-  /// Adds two members one after the other. Returns all members when they agree on the membership.
+  /// Adds two members one at a time, and returns all members once they agree on the membership.
   private List<ClusterMember> grow() throws Exception {
 
     List<ClusterMember> grown = new ArrayList<>();
@@ -229,7 +228,8 @@ class ForceNewClusterIT {
     assertThat(survivor.status().getRaftTerm()).isEqualTo(term);
     assertAlone();
 
-    survivor.kill(); // its log still names the old cluster, of which the two others are a quorum
+    survivor
+        .kill(); // its log still has the old configuration, in which the other two form a quorum
     startLost();
     survivor.restart();
     assertLostMembersExit();

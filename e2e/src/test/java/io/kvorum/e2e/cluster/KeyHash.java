@@ -9,10 +9,10 @@ import io.kvorum.proto.etcd.HashKVResponse;
 import java.util.List;
 import java.util.Objects;
 
-/// The hash of a member's keys, which `etcdctl endpoint hashkv` shows.
+/// The hash of a member's keys, as shown by `etcdctl endpoint hashkv`.
 record KeyHash(int hash, long compactRevision) {
 
-  /// Waits until the member has reached this revision, and returns its hash there.
+  /// Waits for the member to reach this revision and returns its hash at that revision.
   static KeyHash of(ClusterMember member, long revision) {
     HashKVRequest request = HashKVRequest.newBuilder().setRevision(revision).build();
     HashKVResponse response =
@@ -22,7 +22,7 @@ record KeyHash(int hash, long compactRevision) {
     return new KeyHash(response.getHash(), response.getCompactRevision());
   }
 
-  /// Checks that all members have the same keys at the newest revision of the first.
+  /// Asserts that all members have the same keys at the first member's current revision.
   static void assertEqualOn(List<ClusterMember> members) {
     long revision = members.getFirst().status().getHeader().getRevision();
     KeyHash first = of(members.getFirst(), revision);

@@ -27,13 +27,13 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// The leader manages the leases, but clients may use any member for them.
+/// The leader manages leases, but clients can send lease requests to any member.
 class LeasesAnywhereIT {
   private static final int MEMBERS = 3;
   private static final int WAIT_SECONDS = 60;
   private static final Duration TTL = Duration.ofSeconds(12);
 
-  /// Outlasts a slow sync, and leaves time for a second election within the TTL.
+  /// Long enough to survive a slow fsync, yet leaves time for a second election within the TTL.
   private static final String ELECTION_TIMEOUT = "--election-timeout=3000";
 
   private static final List<Client> clients = new ArrayList<>();
@@ -58,7 +58,7 @@ class LeasesAnywhereIT {
     cluster.close();
   }
 
-  /// The member that has granted a lease may have applied more than the leader when it answers.
+  /// The member that grants a lease can be ahead of the leader's applied index when it responds.
   @Test
   void leaseGrantedOnOneMember_isKnownOnAllOthersAtOnce() throws Exception {
     for (int i = 0; i < 30; i++) {
@@ -117,7 +117,7 @@ class LeasesAnywhereIT {
 
     cluster.member(leader).kill();
     awaitRenewals(kept, kept.renewals() + 1);
-    awaitRenewals(kept, kept.renewals() + 4); // more than the TTL and an election timeout
+    awaitRenewals(kept, kept.renewals() + 4); // longer than the TTL plus an election timeout
 
     assertThat(kept.lost()).isNotDone();
     assertThat(other.lease().timeToLive(lease).get().getTTL()).isPositive();
@@ -139,7 +139,7 @@ class LeasesAnywhereIT {
     return cluster.members().indexOf(cluster.leader());
   }
 
-  /// Sends the renewals of all leases at once on one stream.
+  /// Pipelines keep-alives for all leases on one stream.
   private List<LeaseKeepAliveResponse> keepAlive(int member, List<Long> leases) throws Exception {
     List<LeaseKeepAliveResponse> answers = new ArrayList<>();
     CompletableFuture<List<LeaseKeepAliveResponse>> ended = new CompletableFuture<>();

@@ -10,11 +10,11 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// A request that one member has accepted must reach all members, even if it is longer than a frame
-/// between members, and longer than the others would accept from a client.
+/// A request accepted by one member must replicate to all members, even if it exceeds the peer
+/// frame size and their own request size limit.
 @Tag("soak")
 class LongEntriesIT {
-  /// Longer than a frame, which has 16 MiB.
+  /// Larger than the 16 MiB frame size.
   private static final int VALUE_BYTES = 17 << 20;
 
   @TempDir private Path directory;

@@ -14,8 +14,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
-/// A DNS server for SRV records, over UDP (RFC 1035, RFC 2782). It answers that all other names do
-/// not exist.
+/// A UDP DNS server for SRV records (RFC 1035, RFC 2782). Returns NXDOMAIN for all other names.
 final class NameServer implements AutoCloseable {
   private static final int HEADER_BYTES = 12;
   private static final int MAX_BYTES = 512;
@@ -41,7 +40,7 @@ final class NameServer implements AutoCloseable {
     return server;
   }
 
-  /// The server's address, in the form of the property `java.naming.provider.url`.
+  /// Returns the server address in the format of the `java.naming.provider.url` property.
   String url() {
     return "dns://127.0.0.1:" + socket.getLocalPort();
   }

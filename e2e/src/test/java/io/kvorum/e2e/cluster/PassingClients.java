@@ -21,9 +21,8 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/// Clients that open a new connection, write a key, read it and close the connection, again and
-/// again. A connection that is refused or lost is a failure. They only repeat a request if a member
-/// has answered that the cluster did not process it in time.
+/// Clients that repeatedly connect, write a key, read it back and disconnect. A refused or dropped
+/// connection counts as a failure. A request is retried only if a member reports that it timed out.
 final class PassingClients implements AutoCloseable {
   private static final int CLIENTS_PER_MEMBER = 2;
   private static final int CALL_SECONDS = 20;
@@ -61,7 +60,7 @@ final class PassingClients implements AutoCloseable {
     }
   }
 
-  /// Returns false if the cluster did not process a request in time.
+  /// Returns false if a request timed out in the cluster.
   private boolean visit(String name, String endpoint, ChannelCredentials used)
       throws InterruptedException {
     ManagedChannel channel = Grpc.newChannelBuilder(endpoint, used).disableRetry().build();
@@ -87,7 +86,7 @@ final class PassingClients implements AutoCloseable {
     }
   }
 
-  /// Gives the clients other certificates. Returns when nobody uses the previous ones any more.
+  /// Switches the clients to new credentials and waits until none uses the old ones.
   void present(ChannelCredentials next) {
     credentials = next;
     await("all clients to use the new credentials")
@@ -98,7 +97,7 @@ final class PassingClients implements AutoCloseable {
     assertThat(failures).isEmpty();
   }
 
-  /// Ends the clients, and returns a summary. Fails if there was any failure.
+  /// Stops the clients and returns a summary. Fails if any call failed.
   String finish() throws InterruptedException {
     isStopped = true;
     for (Thread thread : threads) {

@@ -7,8 +7,8 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Reads the metrics about the connections between members. Followers must report each other, too
-/// (spec/operations.md §3).
+/// Checks the peer connection metrics. Followers must also report on each other (spec/operations.md
+/// §3).
 class PeerMetricsIT {
 
   @TempDir private Path directory;

@@ -11,8 +11,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Stops members with SIGTERM and starts them again, one by one. Clients must not notice more than
-/// slower calls.
+/// Restarts members one at a time with SIGTERM. Clients must see nothing worse than higher latency.
 class RollingRestartIT {
   private static final int SIGTERM_STATUS = 143;
 
@@ -30,8 +29,8 @@ class RollingRestartIT {
     }
   }
 
-  /// Restarts the members in this order. The watch and the lease of the load begin at the leader,
-  /// which is the second to stop, and continue at the first, which runs again by then.
+  /// Restarts the members in this order. The load's watch and lease start on the leader, which is
+  /// stopped second, and fail over to the first member, which is back up by then.
   private static void restartUnderLoad(List<ClusterMember> order) throws Exception {
     List<String> endpoints =
         Stream.of(1, 0, 2).map(order::get).map(ClusterMember::endpoint).toList();

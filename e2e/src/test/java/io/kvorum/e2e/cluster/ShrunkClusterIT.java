@@ -9,10 +9,10 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// After a member was removed, the remaining cluster must work without it, whatever happens to the
-/// remaining members right after the removal was acknowledged.
+/// Once a removal is acknowledged, the cluster must work without the removed member, even if the
+/// remaining members crash right away.
 class ShrunkClusterIT {
-  /// Allows changes at once. Otherwise members must have been connected for five seconds before.
+  /// Allows reconfiguration without waiting for members to have been connected for five seconds.
   private static final String AT_ONCE = "--strict-reconfig-check=false";
 
   @TempDir private Path directory;
@@ -28,7 +28,7 @@ class ShrunkClusterIT {
 
       var _ = other.cluster().memberRemove(MemberRemoveRequest.newBuilder().setID(removed).build());
       other.kill();
-      leader.kill(); // the other member can ask nobody
+      leader.kill(); // the other member has no peer to learn from
       other.restart();
 
       PutRequest put = PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("key")).build();

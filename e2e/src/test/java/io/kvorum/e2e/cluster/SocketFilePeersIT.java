@@ -9,7 +9,7 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Members that reach each other through Unix sockets (`unix://` URLs).
+/// Tests members that connect to each other over Unix sockets (`unix://` URLs).
 class SocketFilePeersIT {
   private static final ByteString KEY = ByteString.copyFromUtf8("k");
 

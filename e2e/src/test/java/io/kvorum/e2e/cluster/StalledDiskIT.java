@@ -16,13 +16,13 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Hangs the syncs of a real leader (decision 40).
+/// Makes fsync hang on a real leader (decision 40).
 @Tag("slow")
 class StalledDiskIT {
   private static final Duration TIMEOUT = Duration.ofMinutes(2);
   private static final Duration TTL = Duration.ofSeconds(15);
 
-  /// A disk counts as stalled after this timeout, so the healthy ones must stay well below it.
+  /// A disk counts as stalled after this timeout, so healthy disks must stay well below it.
   private static final String ELECTION_TIMEOUT = "--election-timeout=3000";
 
   @Test

@@ -27,12 +27,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.LongStream;
 
-/// Clients that keep working while members stop and start: writers that write each key once and
-/// read keys of other writers, a watch of everything they write, and a lease that is kept alive. A
-/// request counts as failed only if the client has given up after all its attempts.
+/// A workload that keeps running while members stop and start: writers that write each key once and
+/// read each other's keys, a watch on all written keys, and a lease with keep-alives. A request
+/// counts as failed only after the client has exhausted its retries.
 ///
-/// Nobody else may write to the cluster, because the checks expect that every revision belongs to
-/// one of the writers.
+/// There must be no other writes to the cluster, because the checks attribute every revision to one
+/// of the writers.
 final class SteadyLoad implements AutoCloseable {
   private static final String PREFIX = "load/";
   private static final String LEASED = "leased";
@@ -64,8 +64,8 @@ final class SteadyLoad implements AutoCloseable {
     var _ = granter.watch().watch(WatchSpec.prefix(PREFIX).from(firstRevision), new Listener());
   }
 
-  /// Starts the load. Each client prefers another one of the endpoints. The watch and the lease use
-  /// the first one.
+  /// Starts the load. Each client prefers a different endpoint. The watch and the lease use the
+  /// first.
   static SteadyLoad start(List<String> endpoints) {
     List<Client> clients = new ArrayList<>();
     for (int first = 0; first < endpoints.size(); first++) {
@@ -76,7 +76,7 @@ final class SteadyLoad implements AutoCloseable {
     return with(clients);
   }
 
-  /// Starts the load with these clients, and closes them at its end.
+  /// Starts the load with these clients and closes them when done.
   static SteadyLoad with(List<Client> clients) {
     SteadyLoad load = new SteadyLoad(clients);
     for (int i = 0; i < load.clients.size() * WRITERS_PER_CLIENT; i++) {
@@ -121,14 +121,14 @@ final class SteadyLoad implements AutoCloseable {
         : failure.toString();
   }
 
-  /// Waits until the writers together have got some more writes acknowledged.
+  /// Waits for some more writes to be acknowledged.
   void awaitMoreWrites() {
     int wanted = acknowledged.size() + SOME_WRITES;
     await("more writes").until(() -> acknowledged.size() >= wanted || !failures.isEmpty());
     assertThat(failures).isEmpty();
   }
 
-  /// The longest time without an acknowledged write, among the pauses that ended after `nanos`.
+  /// Returns the longest gap between acknowledged writes, among the gaps that ended after `nanos`.
   Duration longestSilenceSince(long nanos) {
     long longest = 0;
     long before = nanos;
@@ -141,7 +141,7 @@ final class SteadyLoad implements AutoCloseable {
     return Duration.ofNanos(longest);
   }
 
-  /// Ends the load and checks its results.
+  /// Stops the load and verifies the results.
   void finish() throws Exception {
     long renewals = kept.renewals();
     stopping = true;
@@ -175,7 +175,7 @@ final class SteadyLoad implements AutoCloseable {
         written.size(), reads.get(), seen.size(), kept.renewals());
   }
 
-  /// Shows that keep-alives still work, even if the test took less than the TTL.
+  /// Verifies that keep-alives still work, even if the test took less than the TTL.
   private void awaitRenewalAfter(long renewals) {
     await("a lease renewal").until(() -> kept.renewals() != renewals || kept.lost().isDone());
     assertThat(kept.lost()).isNotDone();

@@ -11,7 +11,7 @@ import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Disturbs the syncs of the program `sync`, which uses the same system calls as a server.
+/// Injects fsync faults into the `sync` command, which uses the same system calls as the server.
 class SyncFaultsIT {
   private static final int SLOW_MILLIS = 1_500;
 

@@ -16,14 +16,14 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Turns TLS on in a running cluster, for clients and between members, one member at a time.
+/// Enables client and peer TLS in a running cluster, one member at a time.
 @Tag("soak")
 class TlsSwitchOverIT {
   private static final int CLIENTS = 2;
 
   @TempDir private Path directory;
 
-  /// A member with the ports that it gets for TLS.
+  /// A member and its TLS ports.
   private record Switched(
       ClusterMember member, CertificateFiles files, int clientPort, int peerPort) {
     String clientUrl() {
@@ -34,7 +34,7 @@ class TlsSwitchOverIT {
       return "https://127.0.0.1:" + peerPort;
     }
 
-    /// Restarts the member with these URLs instead of the previous ones.
+    /// Restarts the member with these listen URLs.
     void listenOn(List<String> clientUrls, List<String> peerUrls) throws IOException {
       int _ = member.process().terminate();
       List<String> flags = new ArrayList<>(files.flags());
@@ -81,7 +81,7 @@ class TlsSwitchOverIT {
     }
   }
 
-  /// Returns clients that prefer different members, and know both URLs of all members.
+  /// Returns clients that prefer different members and know both URLs of every member.
   private static List<Client> clients(List<Switched> members, CertificateFiles user) {
     List<Client> clients = new ArrayList<>();
     for (int first = 0; first < CLIENTS; first++) {
@@ -102,7 +102,7 @@ class TlsSwitchOverIT {
     return clients;
   }
 
-  /// Tells the cluster the URL at which the member speaks TLS with other members.
+  /// Updates the member's peer URL to its TLS URL.
   private static void advertise(Switched each) {
     long id = each.member().id();
     assertThat(

@@ -24,15 +24,15 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Feature levels in a cluster of processes (decision 13). The "next version" is this build with
-/// one more level.
+/// Tests feature levels in a real cluster (decision 13). The "next version" is this build with one
+/// extra level.
 class UpgradeIT {
   private static final int SIGTERM_STATUS = 143;
 
   private static final int NEXT_LEVEL = 2;
 
-  /// Makes the leader compare the members' data all the time. So the old and the new program must
-  /// compute the same hashes.
+  /// Runs the corruption check continuously, so the old and new binaries must compute the same
+  /// hashes.
   private static final String CHECKS = "--corrupt-check-time=500ms";
 
   private static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
@@ -95,8 +95,8 @@ class UpgradeIT {
     }
   }
 
-  /// Replaces the members in this order. The streams of the load begin at the second member, and
-  /// continue at the first, which has been replaced by then.
+  /// Upgrades the members in this order. The load's streams start on the second member and fail
+  /// over to the first, which has been upgraded by then.
   private void upgradeUnderLoad(Cluster cluster, List<ClusterMember> order) throws Exception {
     List<String> endpoints =
         Stream.of(1, 0, 2).map(order::get).map(ClusterMember::endpoint).toList();
@@ -153,7 +153,7 @@ class UpgradeIT {
     }
   }
 
-  /// The feature level of the cluster as the member reports it.
+  /// Returns the cluster's feature level as reported by the member.
   private static int level(ClusterMember member) throws Exception {
     return (int) member.process().metric("kvorum_cluster_feature_level");
   }

@@ -37,13 +37,13 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Users, roles and permissions in a cluster of processes, whose members stop and start. The
-/// password of each user is his name. Alice may read and write the keys that begin with `a/`.
+/// Tests users, roles and permissions in a real cluster whose members restart. Each user's password
+/// is the user name. Alice can read and write the prefix `a/`.
 class UsersInClusterIT {
   private static final int SIGTERM_STATUS = 143;
   private static final Duration PATIENCE = Duration.ofMinutes(1);
 
-  /// So short that a member which was down needs a snapshot.
+  /// Short enough that a member needs a snapshot after downtime.
   private static final String SHORT_LOG = "--snapshot-catchup-entries=20";
 
   private static final ByteString FIRST = ByteString.copyFromUtf8("a/");
@@ -53,7 +53,7 @@ class UsersInClusterIT {
   private final List<Client> clients = new ArrayList<>();
   private Cluster cluster;
 
-  /// Uses all members.
+  /// Connected to all members.
   private Client root;
 
   @BeforeEach
@@ -110,9 +110,9 @@ class UsersInClusterIT {
     return client("root", List.of(member)).maintenance().status().join();
   }
 
-  /// In etcd, a member that had got a snapshot did not know the users until its next restart. So it
-  /// refused its clients, decided otherwise about writes than the others, and could not end leases
-  /// when it led (etcd 13205, 14571, 14648).
+  /// In etcd, a member that installed a snapshot did not reload its users until the next restart.
+  /// It rejected its clients, authorized writes differently from its peers, and could not expire
+  /// leases as leader (etcd 13205, 14571, 14648).
   @Test
   @Tag("soak")
   void usersChange_whileMembersRestart_allMembersKnowThemAndDecideAlike() throws Exception {
@@ -125,7 +125,7 @@ class UsersInClusterIT {
       changes.awaitMore();
       behind.kill();
       changes.awaitMore();
-      for (ClusterMember other : others) { // may drop the log only up to the state that is durable
+      for (ClusterMember other : others) { // the log can be compacted only up to the durable state
         client("root", List.of(other)).maintenance().defragment().join();
       }
       changes.awaitMore();
@@ -149,14 +149,14 @@ class UsersInClusterIT {
     assertAlike();
   }
 
-  /// Checks that all members store the same, and let Alice do what she may.
+  /// Asserts that all members have the same state and grant Alice her permissions.
   private void assertAlike() {
     List<String> stored = new ArrayList<>();
     for (ClusterMember member : cluster.members()) {
       client("alice", List.of(member)).kv().put("a/" + member.name(), "v").join();
     }
     for (ClusterMember member : cluster.members()) {
-      Auth auth = client("root", List.of(member)).auth(); // answers when all is applied
+      Auth auth = client("root", List.of(member)).auth(); // responds once everything is applied
       stored.add(
           "revision %d, %s, %s, hash %08x"
               .formatted(
@@ -168,7 +168,7 @@ class UsersInClusterIT {
     assertThat(stored).allMatch(stored.getFirst()::equals);
   }
 
-  /// The hash of everything that the member stores: keys, leases, users with their passwords, and
+  /// Returns the hash of the member's entire state: keys, leases, users with their passwords, and
   /// roles.
   private static int hashOf(ClusterMember member) {
     Channel channel = member.channel();
@@ -190,8 +190,8 @@ class UsersInClusterIT {
     await("the lease to expire").until(() -> root.kv().get(key).join().getCount() == 0);
   }
 
-  /// Changes users, roles and permissions all the time. In between, Alice writes keys for which she
-  /// has the right only sometimes.
+  /// Continuously changes users, roles and permissions, while Alice writes keys that she is only
+  /// sometimes permitted to write.
   private static final class Changes implements AutoCloseable {
     private static final int SOME = 50;
     private static final int NAMES = 20;
@@ -225,7 +225,7 @@ class UsersInClusterIT {
       }
     }
 
-    /// Some requests are refused, because users and roles exist already, or a member has just
+    /// Some requests are rejected because the user or role already exists or a member has just
     /// stopped.
     private void attempt(CompletableFuture<?> request) {
       try {
@@ -236,7 +236,7 @@ class UsersInClusterIT {
       }
     }
 
-    /// Waits until some more requests have taken effect.
+    /// Waits for some more requests to succeed.
     void awaitMore() {
       int wanted = done.get() + SOME;
       await("more auth changes").until(() -> done.get() >= wanted || end.isDone());
@@ -250,7 +250,7 @@ class UsersInClusterIT {
     }
   }
 
-  /// In etcd, a watch goes on when its user has lost the right to read.
+  /// In etcd, a watch continues after its user loses read permission.
   @Test
   void watchOfAUser_leaderKilledAndThenRightRevoked_endsBeforeTheNextEvent() throws Exception {
     ClusterMember leader = leader();
@@ -264,7 +264,7 @@ class UsersInClusterIT {
     assertThat(seen.next()).isEqualTo("a/1");
 
     leader.kill();
-    root.kv().get("a/1").join(); // is answered once there is another leader
+    root.kv().get("a/1").join(); // completes once a new leader is elected
     root.kv().put("a/2", "v").join();
     assertThat(seen.next()).isEqualTo("a/2");
     root.auth().revokePermission("writer", FIRST, END).join();
@@ -274,7 +274,7 @@ class UsersInClusterIT {
     assertThat(seen.all).isEmpty();
   }
 
-  /// Collects the keys of the events, and then the reason why there are no more.
+  /// Records the keys of the events, followed by the error that closed the watch.
   private static final class Seen implements WatchListener {
     final BlockingQueue<String> all = new LinkedBlockingQueue<>();
 

@@ -6,11 +6,11 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 
-/// Records which writes were acknowledged, and which have an unknown outcome. Safe for any thread.
+/// Records which writes were acknowledged and which have an unknown outcome. Thread-safe.
 final class Acknowledged {
-  /// One change as the history must show it.
+  /// A change as it must appear in the history.
   ///
-  /// @param value empty for a deletion
+  /// @param value empty for a delete
   record Change(String key, String value, boolean isDelete) {}
 
   private final ConcurrentSkipListMap<Long, List<Change>> byRevision =
@@ -25,7 +25,7 @@ final class Acknowledged {
     }
   }
 
-  /// Records a request with an unknown outcome. Its first value identifies it.
+  /// Records a request with an unknown outcome, identified by its first value.
   void unknown(List<Change> changes) {
     unknownByValue.put(changes.getFirst().value(), List.copyOf(changes));
   }
@@ -38,9 +38,9 @@ final class Acknowledged {
     return byRevision.size();
   }
 
-  /// Compares the records with the history that the server shows, and returns what is wrong. Each
-  /// acknowledged revision must be there with exactly the acknowledged changes. Every other
-  /// revision must be a request with an unknown outcome, and each of those may appear once.
+  /// Checks the server's history and returns the violations. Each acknowledged revision must
+  /// contain exactly the acknowledged changes. Every other revision must match a request with an
+  /// unknown outcome, each at most once.
   List<String> compare(Map<Long, List<Change>> history) {
     List<String> wrong = new ArrayList<>();
     byRevision.forEach(

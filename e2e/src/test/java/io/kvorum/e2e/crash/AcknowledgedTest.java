@@ -9,8 +9,7 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/// Checks that [Acknowledged] finds everything that a server could do wrong. The histories are
-/// written by hand.
+/// Checks with handwritten histories that [Acknowledged] detects every kind of server error.
 class AcknowledgedTest {
   private static final Change FIRST = new Change("a/3", "a-1", false);
   private static final Change SECOND = new Change("b/5", "b-7", false);

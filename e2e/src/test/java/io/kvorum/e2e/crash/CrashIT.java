@@ -26,11 +26,11 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Every acknowledged write must survive a `kill -9` at any moment under load, also if a power
+/// Every acknowledged write must survive a `kill -9` at any point under load, even if a power
 /// failure follows.
 ///
-/// `-Dkvorum.kills=200` sets the number of kills, `-Dkvorum.seed=…` repeats the random choices of a
-/// run, and `-Dkvorum.ledger=FILE` appends the result to a file.
+/// `-Dkvorum.kills=200` sets the number of kills, `-Dkvorum.seed=…` reproduces the random choices
+/// of a run, and `-Dkvorum.ledger=FILE` appends the result to a file.
 class CrashIT {
   private static final int KILLS = Integer.getInteger("kvorum.kills", 4);
   private static final long SEED = Seeds.forThisRun();
@@ -39,7 +39,7 @@ class CrashIT {
   private final SplittableRandom random = new SplittableRandom(SEED);
   private final Acknowledged acknowledged = new Acknowledged();
   @TempDir Path directory;
-  private @Nullable ServerProcess server; // the server that is killed next
+  private @Nullable ServerProcess server; // the next server to kill
   private int powerFailures;
   private long lostSectors;
   private long lostGrowthBytes;
@@ -74,7 +74,7 @@ class CrashIT {
     record();
   }
 
-  /// Lets the writers run for a random time, and then kills the server.
+  /// Runs the writers for a random time, then kills the server.
   private void loadThenKill(ServerProcess server, String round) throws InterruptedException {
     ManagedChannel channel = channel(server);
     AtomicBoolean stop = new AtomicBoolean();
@@ -84,7 +84,7 @@ class CrashIT {
           new Writer(channel, (char) ('a' + i) + "-" + round, acknowledged, random.split(), stop);
       threads.add(Thread.ofPlatform().start(writer));
     }
-    // This pause only chooses the moment of the kill. The result does not depend on it.
+    // The sleep only picks the moment of the kill; the result does not depend on it.
     TimeUnit.MILLISECONDS.sleep(random.nextInt(20, 900));
     server.kill();
     stop.set(true);
@@ -94,7 +94,7 @@ class CrashIT {
     channel.shutdownNow();
   }
 
-  /// Restarts the server, compares its whole history, and writes once more. Returns the hash of all
+  /// Restarts the server, verifies its full history, and writes once more. Returns the hash of all
   /// data.
   private HashKVResponse audit(Path data, PowerFailure power, int kill) throws Exception {
     String context = "seed %d, kill %d of %d".formatted(SEED, kill, KILLS);
@@ -113,7 +113,7 @@ class CrashIT {
     }
   }
 
-  /// Restarts the server once more. The restart must not change the hash.
+  /// Restarts the server again and checks that the hash is unchanged.
   private static ServerProcess restarted(Path data, PowerFailure power, HashKVResponse before)
       throws Exception {
     ServerProcess restarted = ServerProcess.kvorum(data, power.environment());

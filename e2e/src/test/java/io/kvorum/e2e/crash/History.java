@@ -19,14 +19,14 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 
-/// Reads the whole history of a server in two ways, which must agree: as the events of a watch from
-/// the first revision, and as the value of each changed key at its revision.
+/// Reads a server's full history in two ways that must agree: by watching from the first revision,
+/// and by reading each changed key at its revision.
 final class History {
   private static final ByteString ALL = ByteString.copyFrom(new byte[1]);
 
   private History() {}
 
-  /// Returns all changes up to the server's newest revision.
+  /// Returns all changes up to the server's current revision.
   static Map<Long, List<Acknowledged.Change>> read(Channel channel) throws InterruptedException {
     KVGrpc.KVBlockingStub kv = KVGrpc.newBlockingStub(channel);
     long newest = revision(kv);
@@ -54,7 +54,7 @@ final class History {
     return history;
   }
 
-  /// Reads every changed key at the revision of its change, and returns the differences.
+  /// Reads each changed key at the revision of its change and returns the mismatches.
   static List<String> differencesAtEachRevision(
       Channel channel, Map<Long, List<Acknowledged.Change>> history) {
     KVGrpc.KVBlockingStub kv = KVGrpc.newBlockingStub(channel);
@@ -85,7 +85,7 @@ final class History {
         .getRevision();
   }
 
-  /// Writes a key. This must succeed, because after a crash the server must accept writes, too.
+  /// Writes a key, to verify that the server accepts writes after a crash.
   static long probe(Channel channel, Acknowledged.Change change) {
     return KVGrpc.newBlockingStub(channel)
         .put(
@@ -113,12 +113,12 @@ final class History {
 
     @Override
     public void onError(Throwable error) {
-      // The reader then times out, and reports how far it came.
+      // The reader times out and reports how far it got.
     }
 
     @Override
     public void onCompleted() {
-      // The server ends the stream only after the client has ended it.
+      // The server closes the stream only after the client does.
     }
   }
 }

@@ -13,8 +13,8 @@ import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Checks what a simulated power failure leaves of a file. Programs that use the same system calls
-/// as a server write the file.
+/// Checks what remains of a file after a simulated power failure. The file is written by commands
+/// that use the same system calls as the server.
 class PowerFailureIT {
   private static final int OLD_BYTES = 2_000;
   private static final int TRIES = 20;
@@ -22,8 +22,8 @@ class PowerFailureIT {
   @TempDir private Path work;
   @TempDir private Path root;
 
-  /// Runs the program on a file of [#OLD_BYTES] bytes and lets a power failure follow, [#TRIES]
-  /// times. Returns the size of the file after each.
+  /// Runs the command on a file of [#OLD_BYTES] bytes and simulates a power failure, [#TRIES]
+  /// times. Returns the resulting file sizes.
   private long[] sizesAfter(String... program) throws Exception {
     Optional<Path> compiler = Processes.find("gcc");
     assumeTrue(compiler.isPresent(), "needs a C compiler: install gcc");

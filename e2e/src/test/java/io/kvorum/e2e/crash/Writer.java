@@ -14,8 +14,8 @@ import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.random.RandomGenerator;
 
-/// Sends one request after the other until the server is killed: puts, and transactions that put
-/// one key and put or delete another. Every value is unique, so that each change can be identified.
+/// Sends sequential requests until the server is killed: puts, and transactions that put one key
+/// and put or delete another. Values are unique, so each change can be identified.
 final class Writer implements Runnable {
   private final KVGrpc.KVBlockingStub kv;
   private final String name;
@@ -61,8 +61,7 @@ final class Writer implements Runnable {
     if (random.nextInt(3) > 0) {
       return List.of(put);
     }
-    // Deleting a key gives an event only if the key exists, so the writer deletes only keys that
-    // certainly do.
+    // A delete produces an event only if the key exists, so only keys known to exist are deleted.
     return present.remove(second)
         ? List.of(put, new Acknowledged.Change(second, "", true))
         : List.of(put, new Acknowledged.Change(second, value, false));

@@ -6,11 +6,11 @@ import io.kvorum.proto.etcd.AlarmType;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Raises an alarm that refuses writes, sends some commands, and clears the alarm (spec/api.md §3.6
+/// Raises an alarm that blocks writes, sends some commands, and clears the alarm (spec/api.md §3.6
 /// Alarm).
 ///
-/// In between, transactions contain puts only at the top level, because etcd 3.4 does not check
-/// nested ones (spec/api-3.4-differences.md §2).
+/// While the alarm is active, transactions have puts only at the top level, because etcd 3.4 does
+/// not check nested ones (spec/api-3.4-differences.md §2).
 final class AlarmScript {
   private static final long ANY_MEMBER = 77;
   private static final int UNKNOWN_ENUM_NUMBER = 9;

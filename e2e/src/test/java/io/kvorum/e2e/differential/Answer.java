@@ -5,16 +5,16 @@ import com.google.protobuf.TextFormat;
 import io.grpc.Status;
 import java.util.Optional;
 
-/// A server's answer to one command.
+/// The result of sending one command to a server.
 sealed interface Answer {
 
   /// A response message.
   record Replied(Message message) implements Answer {}
 
-  /// An error with its status code and text.
+  /// An error with its status code and message.
   record Failed(Status.Code code, String text) implements Answer {}
 
-  /// The command has no answer.
+  /// The command has no response.
   record Silent() implements Answer {}
 
   static Answer failed(Throwable cause) {
@@ -23,7 +23,7 @@ sealed interface Answer {
         status.getCode(), Optional.ofNullable(status.getDescription()).orElse(cause.toString()));
   }
 
-  /// Formats the answer as one line of a failure report.
+  /// Formats the result as one line of a failure report.
   default String line() {
     return switch (this) {
       case Replied(var message) ->

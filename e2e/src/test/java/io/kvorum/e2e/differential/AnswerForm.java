@@ -14,8 +14,8 @@ import io.kvorum.proto.etcd.TxnResponse;
 import java.util.Comparator;
 import java.util.List;
 
-/// Normalizes an answer, so that the answers of two correct servers are equal. It removes only
-/// differences that the API allows, such as the order of equal elements.
+/// Normalizes a result so that two correct servers compare equal. Removes only differences that the
+/// API allows, such as the order of ties.
 final class AnswerForm {
   private AnswerForm() {}
 
@@ -39,7 +39,7 @@ final class AnswerForm {
     };
   }
 
-  /// Normalizes the ranges in the branch that ran, at every level of nesting.
+  /// Normalizes the ranges in the executed branch, at every nesting level.
   private static TxnResponse txn(TxnRequest request, TxnResponse response) {
     List<RequestOp> operations =
         response.getSucceeded() ? request.getSuccessList() : request.getFailureList();
@@ -69,7 +69,7 @@ final class AnswerForm {
     return response.toBuilder().clearKeys().addAllKeys(keys).build();
   }
 
-  /// Leases are listed in the order of their deadlines, which depends on the clock of the server.
+  /// Leases are listed by expiry time, which depends on the server's clock.
   private static LeaseLeasesResponse leases(LeaseLeasesResponse response) {
     List<LeaseStatus> leases =
         response.getLeasesList().stream()

@@ -42,15 +42,15 @@ final class CertificateMatrix {
     addConstraints();
     addNames();
     addUsages();
-    addKeyTypes(); // last, because some of them move the test's address to another TLS engine
+    addKeyTypes(); // last, because some of them switch the test's address to another TLS engine
   }
 
-  /// The certificates by name.
+  /// Returns the certificates by name.
   Map<String, X509Bundle> cases() {
     return cases;
   }
 
-  /// The trusted CA certificates in PEM form.
+  /// Returns the trusted CA certificates in PEM format.
   String rootsPem() {
     return String.join("\n", roots.stream().map(X509Bundle::getCertificatePEM).toList());
   }

@@ -118,7 +118,7 @@ class CertificatesDifferentialIT {
       try {
         socket.startHandshake();
       } catch (IOException _) {
-        // The server's end reports it.
+        // Reported by the server side.
       }
       return accepted.get();
     }
@@ -195,7 +195,7 @@ class CertificatesDifferentialIT {
     return verdicts;
   }
 
-  /// Whether a request with this certificate gets a response.
+  /// Returns whether a request with this certificate gets a response.
   private static boolean isServed(X509Bundle certificate, int port, int attempts) throws Exception {
     for (int attempt = 0; attempt < attempts; attempt++) {
       try (Socket socket = presenting(certificate).getSocketFactory().createSocket(HOST, port)) {
@@ -216,7 +216,7 @@ class CertificatesDifferentialIT {
     return false;
   }
 
-  /// Returns a context that presents this certificate, whichever CAs the other end asks for.
+  /// Returns a context that presents this certificate regardless of the CAs the peer requests.
   private static SSLContext presenting(X509Bundle certificate) throws Exception {
     KeyManager keys = new FixedKeyManager(certificate);
     SSLContext context = SSLContext.getInstance("TLS");

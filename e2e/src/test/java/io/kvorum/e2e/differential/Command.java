@@ -15,12 +15,12 @@ import io.kvorum.proto.etcd.RangeRequest;
 import io.kvorum.proto.etcd.TxnRequest;
 import io.kvorum.proto.etcd.WatchCreateRequest;
 
-/// One step of a script. A watch stream is identified by the number of its slot.
+/// One step of a script. Watch streams are identified by slot number.
 sealed interface Command {
 
   record Range(RangeRequest request) implements Command {}
 
-  /// A Range. Servers that can answer in chunks (RangeStream) are asked to do so.
+  /// A Range, sent as RangeStream to servers that support it.
   record RangeStream(RangeRequest request) implements Command {}
 
   record Put(PutRequest request) implements Command {}
@@ -45,20 +45,20 @@ sealed interface Command {
 
   /// Creates a watcher.
   ///
-  /// @param compactedRevision the compacted revision when the script chose this command
+  /// @param compactedRevision the compacted revision at the time the command was generated
   record WatchCreate(int stream, WatchCreateRequest request, long compactedRevision)
       implements Command {}
 
   record WatchCancel(int stream, long watchId) implements Command {}
 
-  /// Ends the client's side of a stream. Its watchers continue.
+  /// Half-closes a stream. Its watchers stay active.
   record WatchHalfClose(int stream) implements Command {}
 
-  /// Cancels the stream in this slot, if there is one, and opens a new one.
+  /// Cancels the stream in this slot, if any, and opens a new one.
   record WatchReopen(int stream) implements Command {}
 
-  /// Whether this command may decide which events, or which previous pairs, can still be delivered.
-  /// All earlier events must arrive before such a command is sent.
+  /// Returns whether this command can affect which events or previous key-values are still
+  /// deliverable. All earlier events must arrive before it is sent.
   default boolean endsDelivery() {
     return switch (this) {
       case Compact _, WatchCancel _, WatchReopen _ -> true;

@@ -6,12 +6,11 @@ import java.util.List;
 import java.util.NavigableMap;
 import java.util.Optional;
 
-/// Decides whether two servers gave equal answers.
+/// Compares the results of two servers.
 final class Comparison {
   private Comparison() {}
 
-  /// Describes the difference between the answers to one command. Returns nothing if they are
-  /// equal.
+  /// Describes the difference between two results to a command, or returns empty if they match.
   static Optional<String> ofAnswers(Command command, Answer reference, Answer subject) {
     Answer expected = AnswerForm.of(command, reference);
     Answer actual = AnswerForm.of(command, subject);
@@ -28,7 +27,7 @@ final class Comparison {
     return Optional.of(expected.line() + "\n  !=  " + actual.line());
   }
 
-  /// Describes the difference between the events that the watchers of two servers received.
+  /// Describes the difference between the watch events received from two servers.
   static Optional<String> ofEvents(
       NavigableMap<String, List<Event>> reference, NavigableMap<String, List<Event>> subject) {
     if (!reference.keySet().equals(subject.keySet())) {

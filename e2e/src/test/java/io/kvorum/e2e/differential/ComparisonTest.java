@@ -22,7 +22,7 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
-/// The comparison must find every difference except those that the API allows (spec/api.md §3.1).
+/// The comparison must detect every difference except those the API allows (spec/api.md §3.1).
 class ComparisonTest {
   private static final Command PUT = new Command.Put(PutRequest.getDefaultInstance());
 

@@ -3,7 +3,7 @@ package io.kvorum.e2e.differential;
 import java.util.List;
 import java.util.random.RandomGenerator;
 
-/// The random choices of a script, which follow from its seed.
+/// The seeded source of a script's random choices.
 record Dice(RandomGenerator random) {
 
   int below(int bound) {

@@ -14,11 +14,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/// Kvorum must give the same answers as etcd to random scripts (spec/api.md §3, §4, §5, §8).
+/// Kvorum must respond to random scripts exactly as etcd does (spec/api.md §3, §4, §5, §8).
 class DifferentialIT {
 
-  /// Outcomes that must occur in a script of some length. If one is missing, the script compares
-  /// less than it should.
+  /// Outcomes that any reasonably long script must produce. A missing one indicates a coverage gap.
   private static final List<String> MUST_OCCUR =
       List.of(
           "Compact: OK",
@@ -58,7 +57,7 @@ class DifferentialIT {
     assumeTrue(EtcdBinaries.find("etcd").isPresent(), EtcdBinaries.SKIP_REASON);
   }
 
-  /// These seeds never change, so their scripts are compared again after every change of the code.
+  /// Fixed seeds, so the same scripts run after every code change.
   @ParameterizedTest
   @CsvSource({"2, BY_CLIENT, 8000", "3, BY_SERVER, 4000"})
   @Tag("slow")
@@ -88,7 +87,7 @@ class DifferentialIT {
     }
   }
 
-  /// Compares with the etcd of Debian. Many clients and scripts were written for its version.
+  /// Compares with Debian's etcd, the version that many clients and scripts were written for.
   @Test
   @Tag("soak")
   void etcd34_wholeScript_answersAlikeBesideWhatChangedSince() throws Exception {
@@ -107,7 +106,7 @@ class DifferentialIT {
     assertThat(run.requests()).isGreaterThanOrEqualTo(wanted);
   }
 
-  /// The comparison must not report differences between two equal servers.
+  /// The comparison must not report differences between two identical servers.
   @Test
   @Tag("slow")
   void twoEtcds_sameScript_doNotDiffer() throws Exception {

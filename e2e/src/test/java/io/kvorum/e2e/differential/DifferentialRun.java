@@ -1,10 +1,10 @@
 package io.kvorum.e2e.differential;
 
-/// Runs the script of one seed against two servers.
+/// Runs the script for one seed against two servers.
 ///
-/// The next command is chosen when both servers have given equal answers to the last one. Events
-/// may arrive at any time. They are compared from time to time, and before every command that could
-/// prevent the delivery of some of them.
+/// The next command is generated once both servers have returned matching replies to the previous
+/// one. Events can arrive at any time. They are compared periodically, and before every command
+/// that could prevent their delivery.
 final class DifferentialRun {
   private static final int REQUESTS_BETWEEN_SETTLEMENTS = 150;
 
@@ -19,8 +19,7 @@ final class DifferentialRun {
     this.script = new ScriptGenerator(seed, leaseIds);
   }
 
-  /// Runs until each server has received at least this many requests. Throws at the first
-  /// difference.
+  /// Runs until each server has received at least `count` requests. Throws on the first difference.
   Tally run(int count) throws InterruptedException {
     while (servers.requests() < count || script.isInEpisode()) {
       step(script.next());

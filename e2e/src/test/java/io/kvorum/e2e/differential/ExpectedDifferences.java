@@ -25,13 +25,13 @@ import java.util.stream.Stream;
 /// requests (§3), HashKV and Status (§5); see [SubjectAloneIT].
 final class ExpectedDifferences {
 
-  /// How to compare a command that is in a table.
+  /// How to compare a listed command.
   sealed interface Handling {}
 
-  /// Send the command only to Kvorum, and check its answer.
+  /// Sends the command only to Kvorum and checks the result.
   record KvorumOnly(String expectation, Predicate<Answer> isExpected) implements Handling {}
 
-  /// Send the command to both, and compare only a part of each answer.
+  /// Sends the command to both servers and compares only part of each result.
   record Reduced(UnaryOperator<Answer> reduction) implements Handling {}
 
   record Row(String section, String what, Predicate<Command> applies, Handling handling) {}

@@ -3,7 +3,7 @@ package io.kvorum.e2e.differential;
 import io.kvorum.proto.etcd.RequestOp;
 import io.kvorum.proto.etcd.TxnRequest;
 
-/// Creates transactions with one operation in each branch.
+/// Generates transactions with one operation in each branch.
 final class FlatTxn {
   private FlatTxn() {}
 

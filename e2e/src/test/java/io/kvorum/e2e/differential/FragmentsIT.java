@@ -12,8 +12,8 @@ import io.kvorum.proto.etcd.WatchCreateRequest;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/// If a watcher allows fragments, a history that is larger than a response may be must come in
-/// fragments. Other watchers must get it in one response (spec/api.md §3.3 Fragment).
+/// A history that exceeds the response size limit must be fragmented for watchers that enable
+/// fragments, and sent as one response to the others (spec/api.md §3.3 Fragment).
 class FragmentsIT {
   private static final int REVISIONS = 8;
   private static final int KEYS_PER_REVISION = 3;

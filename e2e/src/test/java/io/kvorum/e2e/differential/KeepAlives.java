@@ -8,7 +8,7 @@ import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
-/// The keep-alive stream of a script. Answers come in the order of the requests (spec/api.md §3.4).
+/// A script's keep-alive stream. Responses arrive in request order (spec/api.md §3.4).
 final class KeepAlives implements StreamObserver<LeaseKeepAliveResponse> {
   private final Queue<CompletableFuture<Answer>> waiting = new ConcurrentLinkedQueue<>();
   private final StreamObserver<LeaseKeepAliveRequest> requests;

@@ -3,16 +3,14 @@ package io.kvorum.e2e.differential;
 import com.google.protobuf.ByteString;
 import java.util.List;
 
-/// The keys and values of the scripts. There are only a few, so that requests often concern the
-/// same key.
+/// The keys and values used in scripts. The set is small so that requests often hit the same key.
 final class Keys {
   static final ByteString ZERO = bytes(0);
 
-  /// This key is written only to find out when all earlier events must have arrived.
+  /// A sentinel key, written only to determine when all earlier events must have arrived.
   static final ByteString MARKER = ByteString.copyFromUtf8("~marker");
 
-  /// Some of these keys are prefixes of others. The smallest possible key and bytes above 0x7f are
-  /// among them.
+  /// Includes keys that are prefixes of others, the smallest possible key, and bytes above 0x7f.
   static final List<ByteString> ALL =
       List.of(
           ZERO,
@@ -50,8 +48,7 @@ final class Keys {
     return ByteString.copyFrom(bytes);
   }
 
-  /// The end of the range that contains all keys with this prefix, as clients compute it
-  /// (spec/api.md §3.1).
+  /// Returns the range end for a prefix, as clients compute it (spec/api.md §3.1).
   static ByteString prefixEnd(ByteString prefix) {
     for (int i = prefix.size() - 1; i >= 0; i--) {
       if (prefix.byteAt(i) != (byte) 0xff) {

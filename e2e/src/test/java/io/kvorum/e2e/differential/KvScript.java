@@ -9,7 +9,7 @@ import io.kvorum.proto.etcd.RangeRequest.SortOrder;
 import io.kvorum.proto.etcd.RangeRequest.SortTarget;
 import java.util.List;
 
-/// Creates random requests for keys, with every option of the API (spec/api.md §3.1).
+/// Generates random KV requests covering every API option (spec/api.md §3.1).
 final class KvScript {
   private static final int UNKNOWN_ENUM_NUMBER = 9;
 
@@ -27,8 +27,8 @@ final class KvScript {
     return dice.oneIn(150) ? ByteString.EMPTY : dice.oneOf(Keys.ALL);
   }
 
-  /// Chooses the end of a range that begins with `key`. The range may be a single key, open, a
-  /// prefix, end at any other key, or be empty.
+  /// Picks a range end for `key`: a single key, open-ended, a prefix, any other key, or an empty
+  /// range.
   ByteString rangeEnd(ByteString key) {
     return switch (dice.below(10)) {
       case 0, 1, 2 -> ByteString.EMPTY;
@@ -45,7 +45,7 @@ final class KvScript {
         : dice.oneOf(Keys.VALUES);
   }
 
-  /// Chooses a revision, usually near the newest or the compacted one.
+  /// Picks a revision, usually near the current or the compacted one.
   long revision() {
     return switch (dice.below(12)) {
       case 0, 1, 2 -> state.head() - dice.below(12);
@@ -75,7 +75,7 @@ final class KvScript {
     return range.build();
   }
 
-  /// Creates a range in the order of keys without filters, which RangeStream accepts.
+  /// Generates a key-ordered range without filters, as RangeStream requires.
   RangeRequest streamedRange() {
     RangeRequest.Builder range = plainRange();
     if (dice.oneIn(4)) {
@@ -157,7 +157,7 @@ final class KvScript {
     return CompactionRequest.newBuilder().setRevision(revision).setPhysical(dice.oneIn(3)).build();
   }
 
-  /// Creates a put whose value is too large for the log, or even for the transport (spec/api.md
+  /// Generates a put whose value is too large for the log, or even for the transport (spec/api.md
   /// §4.2).
   PutRequest tooLarge() {
     return PutRequest.newBuilder()

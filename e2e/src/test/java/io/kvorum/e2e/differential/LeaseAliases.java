@@ -6,17 +6,17 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongUnaryOperator;
 
-/// Replaces the ids of leases that one server has chosen by aliases. So a script can name "the
-/// first chosen lease", although each server has another id for it.
+/// Maps server-assigned lease IDs to aliases, so that a script can refer to the same lease although
+/// each server assigned it a different ID.
 final class LeaseAliases {
 
-  /// The alias of the first chosen lease. The following leases get the following numbers.
+  /// The alias of the first server-assigned lease. Later leases are numbered consecutively.
   static final long FIRST = 0x6b76_0000_0000_0000L;
 
   private final Map<Long, Long> realByAlias = new ConcurrentHashMap<>();
   private final Map<Long, Long> aliasByReal = new ConcurrentHashMap<>();
 
-  /// Gives the next alias to a lease that the server has chosen.
+  /// Assigns the next alias to a server-assigned lease ID.
   void name(long realId) {
     long alias = FIRST + realByAlias.size();
     realByAlias.put(alias, realId);

@@ -17,9 +17,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/// Leases that expire must delete their keys as in etcd: each lease in one revision, in ascending
-/// order of keys, and the shorter lease first. Keys that were attached to another lease in the
-/// meantime must remain (spec/api.md §3.4).
+/// Expired leases must delete their keys as in etcd: one revision per lease, keys in ascending
+/// order, shorter lease first. Keys since attached to another lease must remain (spec/api.md §3.4).
 class LeaseExpiryIT {
   private static final long SHORT_SECONDS = 1;
   private static final long LONGER_SECONDS = 4;

@@ -11,7 +11,7 @@ import java.util.List;
 /// expire during a script; [LeaseExpiryIT] compares expiry.
 final class LeaseScript {
 
-  /// Who chooses the ids of the leases.
+  /// Which side assigns lease IDs.
   enum Ids {
     BY_CLIENT,
     BY_SERVER
@@ -38,7 +38,7 @@ final class LeaseScript {
     return ids;
   }
 
-  /// Chooses the lease for a key. Usually it exists.
+  /// Picks the lease to attach a key to, usually an existing one.
   long attached() {
     List<Long> existing = state.leases();
     return existing.isEmpty() || dice.oneIn(12) ? anyId() : dice.oneOf(existing);
@@ -52,7 +52,7 @@ final class LeaseScript {
     return ids == Ids.BY_SERVER || dice.oneIn(4) ? NEVER_GRANTED : dice.oneOf(CHOSEN_IDS);
   }
 
-  /// Creates one or more commands about leases.
+  /// Generates one or more lease commands.
   List<Command> next() {
     return switch (dice.below(10)) {
       case 0, 1 -> List.of(grant());
@@ -79,7 +79,7 @@ final class LeaseScript {
             .build());
   }
 
-  /// Grants a lease with the shortest TTL, reads and renews it, and revokes it before it can
+  /// Grants a lease with the minimum TTL, queries and renews it, and revokes it before it can
   /// expire.
   private List<Command> shortLived() {
     if (ids == Ids.BY_SERVER) {

@@ -16,8 +16,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.UnaryOperator;
 
-/// Sends each command to two servers, and compares their answers and the events of their watchers.
-/// All methods throw at the first difference.
+/// Sends each command to two servers and compares their results and watch events. All methods throw
+/// on the first difference.
 final class LockStep {
   private static final Duration ANSWER_LIMIT = Duration.ofSeconds(60);
   private static final int TAIL_LINES = 24;
@@ -32,14 +32,14 @@ final class LockStep {
 
   /// Creates the comparison.
   ///
-  /// @param origin the script's description for failure reports, with which it can be repeated
+  /// @param origin identifies the script in failure reports, so that it can be reproduced
   LockStep(ServerPair servers, String origin) {
     this.reference = servers.reference();
     this.subject = servers.subject();
     this.origin = origin;
   }
 
-  /// How many requests each server has received.
+  /// Returns the number of requests sent to each server.
   int requests() {
     return requests;
   }
@@ -48,8 +48,8 @@ final class LockStep {
     return tally;
   }
 
-  /// Sends a command to both servers, unless the table of expected differences says otherwise.
-  /// Returns the answer of the reference, if it was asked.
+  /// Sends a command to both servers, unless an expected difference applies. Returns the
+  /// reference's result, if the command was sent to it.
   Optional<Answer> exchange(Command command) throws InterruptedException {
     Optional<ExpectedDifferences.Row> row = ExpectedDifferences.find(command, reference.program());
     if (row.isEmpty()) {
@@ -122,10 +122,9 @@ final class LockStep {
     settleAt(revision);
   }
 
-  /// Makes sure that all watchers that begin in the past have started, including those that have no
-  /// events. etcd starts such watchers together every 100 ms, and a compaction before that would
-  /// end them. This method waits for a watcher of the last marker, which etcd starts with the
-  /// others or after them.
+  /// Ensures that all unsynced watchers have caught up, including those with no events. etcd syncs
+  /// them together every 100 ms, and a compaction before then would cancel them. Waits for a
+  /// watcher on the last marker, which etcd syncs with or after the others.
   private void probe(long markerRevision) throws InterruptedException {
     WatchCreateRequest marker =
         WatchCreateRequest.newBuilder()
@@ -138,8 +137,8 @@ final class LockStep {
     }
   }
 
-  /// Waits until both stores have reached a revision and all events up to it have arrived, and
-  /// compares the events.
+  /// Waits until both stores reach the revision and all events up to it have arrived, then compares
+  /// the events.
   void settleAt(long revision) throws InterruptedException {
     for (Peer peer : List.of(reference, subject)) {
       Optional<String> missing = peer.watches().settle(revision);

@@ -43,13 +43,13 @@ import java.util.function.Supplier;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/// Makes the same calls of the services `Lock` and `Election` to etcd and to Kvorum, and compares
-/// all answers (spec/api.md §3.8).
+/// Makes the same `Lock` and `Election` calls on etcd and Kvorum and compares all responses
+/// (spec/api.md §3.8).
 class LocksDifferentialIT {
   private static final long PATIENCE_SECONDS = 60;
   private static final long UNKNOWN_LEASE = 99;
 
-  /// The leases of the script. etcd writes negative ids in its own way.
+  /// The script's leases. etcd formats negative IDs in a special way.
   private static final long[] LEASES = {1, 2, 3, 4, -31};
 
   @BeforeEach
@@ -99,7 +99,7 @@ class LocksDifferentialIT {
     return server.said;
   }
 
-  /// Kvorum writes the key once more then, so the revisions differ (decision 30).
+  /// Kvorum rewrites the key in this case, so the revisions differ (decision 30).
   @Test
   void calls_repeatedWithTheSameLease_returnTheSameKeysAsEtcd() throws Exception {
     try (ServerPair pair = ServerPair.start()) {
@@ -173,7 +173,7 @@ class LocksDifferentialIT {
     return server.said;
   }
 
-  /// One of the two servers, and everything that it has said.
+  /// One of the two servers and the transcript of its responses.
   private static final class Server {
     private final Channel channel;
     private final KVBlockingStub kv;
@@ -235,7 +235,7 @@ class LocksDifferentialIT {
       var _ = leases.leaseRevoke(LeaseRevokeRequest.newBuilder().setID(lease).build());
     }
 
-    /// Returns the answer, without what differs between two correct servers.
+    /// Returns the response without the fields that differ between correct servers.
     String outcome(Supplier<? extends Message> call) {
       try {
         return identity.masked(call.get()).toString();

@@ -5,7 +5,7 @@ import io.kvorum.proto.etcd.RangeResponse;
 import io.kvorum.proto.etcd.RangeStreamResponse;
 import java.util.concurrent.CompletableFuture;
 
-/// Merges the chunks of a RangeStream into one answer, which must equal that of a Range
+/// Merges the chunks of a RangeStream into one result, which must equal the Range response
 /// (spec/api.md §3.1 RangeStream).
 final class MergedChunks implements StreamObserver<RangeStreamResponse> {
   private final CompletableFuture<Answer> answer = new CompletableFuture<>();

@@ -16,22 +16,22 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
-/// Compares the metrics that count executed operations (spec/operations.md §3).
+/// Compares the operation counter metrics (spec/operations.md §3).
 class OperationCountsIT {
   private static final ByteString KEY = ByteString.copyFromUtf8("k");
   private static final RangeRequest RANGE = RangeRequest.newBuilder().setKey(KEY).build();
   private static final RequestOp RANGE_IN_TXN =
       RequestOp.newBuilder().setRequestRange(RANGE).build();
 
-  /// Includes read-only transactions, which do not go through the log. No key is replaced or
-  /// deleted, because etcd then also counts the reads that it makes for watchers.
+  /// Includes read-only transactions, which bypass the log. No key is overwritten or deleted,
+  /// because etcd would also count the reads it makes for watchers.
   @Test
   void readsAndWrites_alone_andInTransactions_areCountedAsInEtcd() throws Exception {
     assumeTrue(EtcdBinaries.find("etcd").isPresent(), EtcdBinaries.SKIP_REASON);
     try (ServerPair pair = ServerPair.start()) {
       LockStep servers = new LockStep(pair, "operations that are counted");
       Map<String, Integer> kvorumBefore = counts(pair.subjectProcess());
-      Map<String, Integer> etcdBefore = counts(pair.referenceProcess()); // with health checks
+      Map<String, Integer> etcdBefore = counts(pair.referenceProcess()); // includes health checks
       for (Command command :
           List.of(
               new Command.Put(put("k")),

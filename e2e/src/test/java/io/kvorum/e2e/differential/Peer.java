@@ -16,10 +16,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 
-/// One of the two servers that are compared. The test uses its client port.
+/// A client for one of the two servers being compared.
 ///
-/// In answers, the ids and the term in headers and the lease ids that the server has chosen are
-/// replaced by the values that the script uses.
+/// In responses, the header's IDs and term and any server-assigned lease IDs are replaced with the
+/// values the script uses.
 final class Peer implements AutoCloseable {
 
   private static final int LARGEST_RESPONSE_BYTES = 256 << 20;
@@ -99,7 +99,7 @@ final class Peer implements AutoCloseable {
     return watches;
   }
 
-  /// Sends a command. The ids in the answer are replaced.
+  /// Sends a command and masks the IDs in the result.
   CompletableFuture<Answer> send(Command command) {
     return switch (command) {
       case Command.Range(var request) -> call(kv::range, request);
@@ -147,8 +147,8 @@ final class Peer implements AutoCloseable {
     return answer.answer();
   }
 
-  /// etcd 3.4 has no RangeStream. Its Range must give the same result (spec/api-3.4-differences.md
-  /// §2).
+  /// etcd 3.4 has no RangeStream, so Range is used and must give the same result
+  /// (spec/api-3.4-differences.md §2).
   private CompletableFuture<Answer> rangeStream(RangeRequest request) {
     return switch (program) {
       case ETCD_3_4 -> call(kv::range, request);

@@ -7,7 +7,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 
-/// The servers that can be compared.
+/// The server implementations that can be compared.
 enum Program {
   KVORUM("Kvorum"),
   /// The current release, see [io.kvorum.e2e.EtcdPrograms].

@@ -9,9 +9,9 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 
-/// Normalizes the answer to a Range where the API allows several answers. Pairs that are equal in
-/// the sort order may come in any order. If the limit cuts off some of them, it may be any of them
-/// (spec/api.md §3.1).
+/// Normalizes a Range response where the API allows more than one result. Key-values that tie in
+/// the sort order can appear in any order, and the limit can cut off any of them (spec/api.md
+/// §3.1).
 final class RangeForm {
   private static final Comparator<KeyValue> BY_KEY =
       Comparator.comparing(KeyValue::getKey, ByteString.unsignedLexicographicalComparator());
@@ -52,8 +52,8 @@ final class RangeForm {
     return request.getSortTarget() == SortTarget.KEY;
   }
 
-  /// Returns the pair with only the field by which the answer is sorted. If keys_only removes the
-  /// values, all pairs are equal in a sort by value.
+  /// Returns the key-value with only its sort field set. With keys_only, all key-values tie when
+  /// sorted by value.
   private static KeyValue onlySortedField(RangeRequest request, KeyValue pair) {
     KeyValue.Builder sorted = KeyValue.newBuilder();
     return switch (request.getSortTarget()) {

@@ -6,12 +6,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/// Everything that one watcher of one server received. Its events are merged into one list, and
-/// every violation of the rules for streams is recorded (spec/api.md §3.3 Events).
+/// Records everything one watcher received from one server. Events are merged into one list, and
+/// violations of the stream guarantees are recorded (spec/api.md §3.3 Events).
 ///
 /// Guarded by the lock of its [WatchLog].
 final class RecordedWatcher {
-  /// The sum of `--max-request-bytes` and 512 KiB (spec/api.md §3.3 Fragment).
+  /// `--max-request-bytes` plus 512 KiB (spec/api.md §3.3 Fragment).
   private static final int LARGEST_FRAGMENT_BYTES = 2 << 20;
 
   private final Command.WatchCreate command;
@@ -44,12 +44,12 @@ final class RecordedWatcher {
     return breaches;
   }
 
-  /// The response that ended the watcher because its start revision was compacted.
+  /// Returns the response that canceled the watcher because its start revision was compacted.
   Optional<WatchResponse> ended() {
     return ended;
   }
 
-  /// How many responses were fragments that another one followed.
+  /// Returns the number of non-final fragments.
   int fragments() {
     return fragments;
   }
@@ -96,9 +96,9 @@ final class RecordedWatcher {
     inFragments = response.getFragment();
   }
 
-  /// Whether the event belongs to the compacted revision itself. Such events are available until
-  /// the server deletes that history, which it may do at any time after the compaction. So neither
-  /// server has to send them to a later watcher.
+  /// Returns whether the event is at the compacted revision itself. Such events are available only
+  /// until the server physically deletes that history, which can happen any time after the
+  /// compaction, so neither server has to send them to a later watcher.
   private boolean isOfCompactedStart(Event event) {
     return event.getKv().getModRevision() == command.compactedRevision();
   }
@@ -115,7 +115,7 @@ final class RecordedWatcher {
     return start > 0 && start < command.compactedRevision();
   }
 
-  /// Reads the new part of the ledger, and counts the events that the watcher must receive.
+  /// Scans the new baseline events and counts those this watcher must receive.
   void expectFrom(List<Event> ledger) {
     while (ledgerPosition < ledger.size()) {
       Event event = ledger.get(ledgerPosition++);
@@ -140,7 +140,7 @@ final class RecordedWatcher {
         + command.line();
   }
 
-  /// The events that were received since the last call.
+  /// Returns the events received since the last call.
   List<Event> takeNewEvents() {
     List<Event> fresh = List.copyOf(events.subList(comparedEvents, events.size()));
     comparedEvents = events.size();

@@ -11,7 +11,7 @@ import io.kvorum.proto.mvcc.KeyValue;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/// The recorder must notice every violation of the rules for watch streams (spec/api.md §3.3
+/// The recorder must detect every violation of the watch stream guarantees (spec/api.md §3.3
 /// Events).
 class RecordedWatcherTest {
   private final RecordedWatcher watcher = watcher(WatchCreateRequest.newBuilder());

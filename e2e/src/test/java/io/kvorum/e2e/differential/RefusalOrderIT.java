@@ -34,8 +34,8 @@ import java.util.function.Function;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/// If there are several reasons to refuse a request, Kvorum must name the same one as etcd. Random
-/// scripts rarely combine two reasons, so this test combines each reason with every other.
+/// When a request is invalid in several ways, Kvorum must return the same error as etcd. Random
+/// scripts rarely combine two errors, so this test tries every pair.
 class RefusalOrderIT {
   private static final long LEASE = 7;
   private static final long UNKNOWN_LEASE = 99;
@@ -147,8 +147,8 @@ class RefusalOrderIT {
     return ranges;
   }
 
-  /// Combines each operation that may be refused with every other one: in one branch, with the
-  /// first in a nested transaction, and in the two branches.
+  /// Pairs every operation that can be rejected with every other: in one branch, with the first in
+  /// a nested transaction, and in opposite branches.
   private static List<TxnRequest> transactions() {
     List<RequestOp> operations = operations();
     List<TxnRequest> transactions = new ArrayList<>();
@@ -216,8 +216,8 @@ class RefusalOrderIT {
     }
   }
 
-  /// Sends these requests to one server, and returns its answers. They leave behind a learner that
-  /// never starts.
+  /// Sends the requests to one server and returns the outcomes. Leaves behind a learner that never
+  /// starts.
   private static List<String> refusals(ManagedChannel channel) {
     ClusterBlockingStub cluster = ClusterGrpc.newBlockingStub(channel);
     MaintenanceGrpc.MaintenanceBlockingStub maintenance = MaintenanceGrpc.newBlockingStub(channel);

@@ -4,8 +4,8 @@ import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.SplittableRandom;
 
-/// The endless script of one seed. Each command depends on the previous answers, which
-/// [ScriptState] remembers, so equal answers give equal scripts.
+/// Generates an unbounded script from a seed. Each command depends on earlier results, tracked in
+/// [ScriptState], so identical results give identical scripts.
 final class ScriptGenerator {
   private static final int FIRST_WRITES = 40;
 
@@ -32,8 +32,7 @@ final class ScriptGenerator {
     return state;
   }
 
-  /// Whether the next command belongs together with the last one, so that no other may come between
-  /// them.
+  /// Returns whether the next command must directly follow the last one.
   boolean isInEpisode() {
     return !planned.isEmpty();
   }

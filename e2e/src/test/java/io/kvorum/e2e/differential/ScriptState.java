@@ -15,11 +15,11 @@ import java.util.NavigableSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/// What a script has learned about the store from the answers so far: the newest and the compacted
-/// revision, and the existing leases and watchers. It uses this to choose requests that matter.
+/// The store state as inferred from the results so far: the current and compacted revisions, and
+/// the existing leases and watchers. Used to generate meaningful requests.
 final class ScriptState {
 
-  /// A watch stream that is open.
+  /// An open watch stream.
   static final class Stream {
     final NavigableSet<Long> watchers = new TreeSet<>();
     boolean halfClosed;
@@ -34,7 +34,7 @@ final class ScriptState {
     return head;
   }
 
-  /// The compacted revision, or -1 before the first compaction.
+  /// Returns the compacted revision, or -1 before the first compaction.
   long compacted() {
     return compacted;
   }
@@ -47,7 +47,7 @@ final class ScriptState {
     return streams;
   }
 
-  /// Learns from the reference's answer to a command.
+  /// Updates the state from the reference server's result.
   void observe(Command command, Answer answer) {
     if (command instanceof Command.WatchReopen(var slot)) {
       streams.put(slot, new Stream());
@@ -80,7 +80,7 @@ final class ScriptState {
         }
       }
       case WatchResponse watch -> observe(command, watch);
-      default -> {} // other responses contain nothing to learn
+      default -> {} // other responses do not affect the state
     }
   }
 

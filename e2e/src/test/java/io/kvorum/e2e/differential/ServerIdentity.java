@@ -4,11 +4,11 @@ import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
 import io.kvorum.proto.etcd.ResponseHeader;
 
-/// The ids of one server. The header of every answer must contain them (spec/api.md §5.2).
+/// A server's cluster and member IDs, which every response header must contain (spec/api.md §5.2).
 record ServerIdentity(long clusterId, long memberId) {
 
-  /// Replaces the ids and the term in the message's header by 1 if the ids are right. Wrong ids
-  /// remain, so that the comparison finds them.
+  /// Replaces the IDs and term in the header with 1 if the IDs are correct. Incorrect IDs are left
+  /// for the comparison to catch.
   @SuppressWarnings("unchecked") // A builder of an M builds an M.
   <M extends Message> M masked(M message) {
     FieldDescriptor field = message.getDescriptorForType().findFieldByName("header");

@@ -8,10 +8,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
 
-/// Two new servers to compare: an etcd as the reference, and the subject, which is usually Kvorum.
+/// Two fresh servers to compare: etcd as the reference, and the subject, usually Kvorum.
 ///
-/// Their data is kept in memory if the machine has a directory for that, because tens of thousands
-/// of syncs to a disk would take minutes.
+/// Their data is stored in a memory-backed directory if there is one, because tens of thousands of
+/// fsyncs to disk would take minutes.
 record ServerPair(
     Path directory,
     ServerProcess referenceProcess,
@@ -21,13 +21,12 @@ record ServerPair(
     implements AutoCloseable {
   private static final Path MEMORY = Path.of("/dev/shm");
 
-  /// With these settings, the shortest lease lives for 6 s. So it does not expire if the machine
-  /// stalls for a moment.
+  /// These settings give a minimum lease TTL of 6 s, so leases survive a brief machine stall.
   private static final String[] SLOW_ELECTIONS = {
     "--heartbeat-interval=400", "--election-timeout=4000"
   };
 
-  /// With these settings, the shortest lease lives for one second.
+  /// These settings give a minimum lease TTL of one second.
   private static final String[] FAST_ELECTIONS = {
     "--heartbeat-interval=50", "--election-timeout=500"
   };
@@ -41,7 +40,7 @@ record ServerPair(
     return start(reference, subject, SLOW_ELECTIONS);
   }
 
-  /// Starts two servers that check passwords fast.
+  /// Starts two servers with cheap password hashing.
   ///
   /// @param tokens the value of `--auth-token`
   static ServerPair startForUsers(String tokens) throws IOException {
@@ -52,7 +51,7 @@ record ServerPair(
     return start(Program.ETCD, Program.KVORUM, FAST_ELECTIONS);
   }
 
-  /// Starts both at the same time, because a new etcd waits some seconds before it elects itself.
+  /// Starts both concurrently, because a new etcd waits several seconds before electing itself.
   private static ServerPair start(Program reference, Program subject, String... flags)
       throws IOException {
     Path directory = freshDirectory();

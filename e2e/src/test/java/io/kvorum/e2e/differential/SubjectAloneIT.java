@@ -36,8 +36,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/// Checks answers that cannot be equal on two servers, such as their status, and cases that random
-/// scripts rarely reach. The expectations hold for Kvorum and for etcd.
+/// Checks responses that cannot match across two servers, such as Status, and cases that random
+/// scripts rarely reach. The expectations hold for both Kvorum and etcd.
 @ParameterizedClass
 @EnumSource(names = {"KVORUM", "ETCD"})
 class SubjectAloneIT {

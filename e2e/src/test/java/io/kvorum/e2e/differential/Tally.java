@@ -6,8 +6,7 @@ import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/// Counts the outcomes for each kind of command. They show whether a script met enough different
-/// cases.
+/// Counts outcomes per command type, to show whether a script covered enough cases.
 final class Tally {
   private final NavigableMap<String, Integer> counts = new TreeMap<>();
 

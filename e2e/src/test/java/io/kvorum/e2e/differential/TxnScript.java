@@ -16,12 +16,12 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Random;
 
-/// Creates random transactions: with all kinds of guards, up to four levels of nesting, too many
-/// operations, and keys that are changed twice (spec/api.md §3.2).
+/// Generates random transactions with every kind of compare, up to four nesting levels, too many
+/// operations, and duplicate keys (spec/api.md §3.2).
 ///
-/// A transaction contains either puts or deletes of open ranges, but not both, because that
-/// combination can crash etcd permanently (spec/api-3.4-differences.md §1). The only exception is a
-/// special kind of transaction, for which [ExpectedDifferences] has a row.
+/// A transaction contains either puts or open-ended deletes but not both, because that combination
+/// can crash etcd permanently (spec/api-3.4-differences.md §1). The one exception is a special
+/// transaction listed in [ExpectedDifferences].
 final class TxnScript {
   private static final int DEEPEST = 4;
   private static final int UNKNOWN_ENUM_NUMBER = 9;
@@ -78,8 +78,7 @@ final class TxnScript {
     return txn.build();
   }
 
-  /// Creates a transaction with exactly `count` operations, either in one level or divided between
-  /// two.
+  /// Generates a transaction with exactly `count` operations, in one level or split across two.
   private TxnRequest manyOperations(int count) {
     TxnRequest.Builder txn = TxnRequest.newBuilder();
     int inside = dice.oneIn(2) ? 0 : dice.below(count - 1) + 1;
@@ -97,7 +96,7 @@ final class TxnScript {
     return txn.build();
   }
 
-  /// Creates the combination that can crash etcd. It is sent only to Kvorum.
+  /// Generates the combination that can crash etcd. It is sent only to Kvorum.
   private TxnRequest putUnderEndlessDelete() {
     ByteString key = dice.oneOf(Keys.ALL);
     RequestOp delete =
@@ -112,7 +111,7 @@ final class TxnScript {
         .build();
   }
 
-  /// Creates nested transactions with a put in the innermost one.
+  /// Generates nested transactions with a put in the innermost one.
   private TxnRequest chain(int levels) {
     TxnRequest inner =
         TxnRequest.newBuilder()
@@ -142,8 +141,8 @@ final class TxnScript {
     };
   }
 
-  /// Creates a range, usually at the newest revision: an explicit revision may be out of bounds,
-  /// and then the whole transaction is refused.
+  /// Generates a range, usually at the current revision, since an out-of-bounds revision fails the
+  /// whole transaction.
   private RangeRequest rangeInside() {
     RangeRequest range = kv.range();
     return range.getRevision() != 0 && !dice.oneIn(4)
@@ -201,12 +200,13 @@ final class TxnScript {
     if (leases.ids() == LeaseScript.Ids.BY_SERVER
         && guard.getTarget() == CompareTarget.LEASE
         && guard.getResult() != CompareResult.NOT_EQUAL) {
-      guard.setResult(CompareResult.EQUAL); // each server chooses other ids, in another order
+      guard.setResult(
+          CompareResult.EQUAL); // each server assigns different IDs, in a different order
     }
     return guard.build();
   }
 
-  /// Sets the value that belongs to the target in most cases, and otherwise another one or none.
+  /// Usually sets the operand that matches the target; otherwise sets a different one or none.
   private void setOperand(Compare.Builder guard, int target) {
     switch (target) {
       case CompareTarget.VERSION_VALUE -> guard.setVersion(dice.below(4));
@@ -214,7 +214,7 @@ final class TxnScript {
       case CompareTarget.MOD_VALUE -> guard.setModRevision(nearRevision());
       case CompareTarget.VALUE_VALUE -> guard.setValue(dice.oneOf(Keys.VALUES));
       case CompareTarget.LEASE_VALUE -> guard.setLease(dice.oneIn(3) ? 0 : leases.attached());
-      default -> {} // no operand at all
+      default -> {} // no operand
     }
   }
 

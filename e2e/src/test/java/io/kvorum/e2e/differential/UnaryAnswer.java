@@ -5,7 +5,7 @@ import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import java.util.concurrent.CompletableFuture;
 
-/// Receives the only response of a unary call.
+/// Captures the response of a unary call.
 final class UnaryAnswer<M extends Message> implements StreamObserver<M> {
   private final CompletableFuture<Answer> answer = new CompletableFuture<>();
 

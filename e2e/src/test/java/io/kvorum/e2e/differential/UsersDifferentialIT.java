@@ -38,18 +38,18 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Compares who may do what in Kvorum and in etcd, while users, roles and permissions change.
+/// Compares authorization decisions in Kvorum and etcd while users, roles and permissions change.
 class UsersDifferentialIT {
   private static final long SEED = Long.getLong("kvorum.seed", 1);
 
-  /// No answer here depends on the options of its request.
+  /// A placeholder: no result here depends on the options of its request.
   private static final Command ANY =
       new Command.LeaseLeases(LeaseLeasesRequest.getDefaultInstance());
 
   private static final Metadata.Key<String> TOKEN =
       Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);
 
-  /// The refusals after which a client has to log in again.
+  /// The errors that require a client to reauthenticate.
   private static final Set<String> OUTDATED =
       Set.of("etcdserver: invalid auth token", "etcdserver: revision of auth store is old");
 
@@ -64,7 +64,7 @@ class UsersDifferentialIT {
   @Tag("slow")
   void requestsOfSeveralUsers_sentToBoth_getEqualAnswers() throws Exception {
     assertThat(compare(5_000, "simple"))
-        .as("the script meets different cases")
+        .as("the script covers enough cases")
         .contains(
             "OK",
             "etcdserver: permission denied",
@@ -76,7 +76,7 @@ class UsersDifferentialIT {
             "etcdserver: requested lease not found");
   }
 
-  /// These tokens end whenever users or roles change.
+  /// These tokens are invalidated whenever users or roles change.
   @Test
   void requestsWithSignedTokens_sentToBoth_getEqualAnswers() throws Exception {
     Path secret = Files.writeString(directory.resolve("secret"), "signs all tokens of both");
@@ -85,7 +85,8 @@ class UsersDifferentialIT {
         .contains("OK", "etcdserver: revision of auth store is old");
   }
 
-  /// Sends the same requests to both, and returns the outcomes: the texts of errors, and `OK`.
+  /// Sends the same requests to both servers and returns the distinct outcomes: error messages and
+  /// `OK`.
   private static Set<String> compare(int requests, String tokens) throws Exception {
     UsersScript script = new UsersScript(new Dice(new SplittableRandom(SEED)));
     Set<String> outcomes = new TreeSet<>();
@@ -103,7 +104,7 @@ class UsersDifferentialIT {
     return outcomes;
   }
 
-  /// One of the two servers, with the tokens that it has issued.
+  /// One of the two servers and the tokens it has issued.
   private static final class Server {
     private final Channel channel;
     private final ServerIdentity identity;
@@ -118,8 +119,8 @@ class UsersDifferentialIT {
       this.identity = new ServerIdentity(header.getClusterId(), header.getMemberId());
     }
 
-    /// Makes a request for its caller, who logs in first if he has no token. A token that was
-    /// refused is not used again.
+    /// Sends a request as its user, authenticating first if there is no token. A rejected token is
+    /// discarded.
     Answer answer(Step step) {
       if (!step.caller().isEmpty() && !tokens.containsKey(step.caller())) {
         Answer login = call(channel, UsersScript.login(step.caller(), UsersScript.PASSWORD));
@@ -142,7 +143,7 @@ class UsersDifferentialIT {
           channel, MetadataUtils.newAttachHeadersInterceptor(metadata));
     }
 
-    /// Returns the answer; of a stream, the first one.
+    /// Returns the result, or the first one for a stream.
     private static Answer call(Channel caller, Step step) {
       @SuppressWarnings("unchecked") // the script pairs methods with their requests
       ClientCall<Message, Message> call =
@@ -160,7 +161,7 @@ class UsersDifferentialIT {
       return answer;
     }
 
-    /// Removes what differs between two correct servers.
+    /// Removes the fields that differ between correct servers.
     private Answer comparable(Answer answer) {
       return AnswerForm.of(ANY, answer) instanceof Answer.Replied(var message)
           ? new Answer.Replied(identity.masked(lasting(message)))

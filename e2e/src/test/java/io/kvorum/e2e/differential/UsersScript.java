@@ -54,17 +54,17 @@ import io.kvorum.proto.etcd.WatchGrpc;
 import io.kvorum.proto.etcd.WatchRequest;
 import java.util.List;
 
-/// Creates random requests of several users, and changes of what these may do (spec/api.md §3.7).
-/// Some requests have faults, so that there are several reasons to refuse them.
+/// Generates random requests from several users, mixed with permission changes (spec/api.md §3.7).
+/// Some requests are also invalid, so that more than one error applies.
 ///
-/// A key always has the same range in permissions, because etcd may store a permission twice if
-/// there is another for the same key. No range that is read ends before it begins: whether etcd
-/// allows that depends on the shape of a search tree.
+/// Permissions always use the same range for a given key, because etcd can store a permission twice
+/// if another exists for that key. Reads never use an inverted range, because whether etcd allows
+/// one depends on the shape of a search tree.
 final class UsersScript {
-  /// The password of every user. `wrong` is tried as well.
+  /// The password of every user. `wrong` is also tried.
   static final String PASSWORD = "letmein";
 
-  /// The callers. The empty name stands for nobody.
+  /// The users that send requests. The empty name means anonymous.
   private static final List<String> CALLERS = List.of("root", "root", "alice", "alice", "bob", "");
 
   private static final List<String> NAMES = List.of("alice", "alice", "bob", "carol", "root", "");
@@ -72,13 +72,13 @@ final class UsersScript {
   private static final List<String> KEYS = List.of("a", "b", "c", "d", "e", "f");
   private static final List<String> ENDS = List.of("", "c", "e", "", "\0", "a");
 
-  /// One in so many requests has a certain fault.
+  /// Each kind of error is injected into one in this many requests.
   private static final int FAULTY = 20;
 
   private static final long UNKNOWN_MEMBER = 99;
   private static final long FUTURE = 1_000_000;
 
-  /// After so many requests, access control is turned on again, in case somebody has turned it off.
+  /// Auth is re-enabled after this many requests, in case the script has disabled it.
   private static final int ROUND = 50;
 
   private final Dice dice;
@@ -88,10 +88,10 @@ final class UsersScript {
     this.dice = dice;
   }
 
-  /// A request and who makes it.
+  /// A request and the user who sends it.
   record Step(String caller, MethodDescriptor<?, ?> method, Message request) {}
 
-  /// The requests that turn access control on.
+  /// Returns the requests that enable auth.
   static List<Step> toTurnOn() {
     return List.of(
         new Step("", AuthGrpc.getUserAddMethod(), user("root")),
@@ -177,8 +177,7 @@ final class UsersScript {
     };
   }
 
-  /// Requests that concern the whole server or cluster. None of them changes it, except for
-  /// compactions.
+  /// Generates a server-wide or cluster-wide request. Only compactions change state.
   private Step ofServer(String caller) {
     return switch (dice.below(10)) {
       case 0 ->
@@ -267,7 +266,7 @@ final class UsersScript {
         .build();
   }
 
-  /// Deletes no range without an end: together with a put, that may crash etcd.
+  /// Never generates an open-ended delete, which can crash etcd when combined with a put.
   private DeleteRangeRequest delete() {
     ByteString key = key();
     ByteString end = endAfter(key);

@@ -10,11 +10,11 @@ import java.util.TreeMap;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 
-/// Everything that the watchers of one server received.
+/// Records everything received by the watchers of one server.
 ///
-/// The *ledger* is a watcher on all keys that begins with the first revision. When it has reached a
-/// revision, it tells how many events every other watcher must have received. So the test knows
-/// exactly for which events to wait, and notices if one is lost.
+/// The *baseline* is a watcher on all keys from the first revision. Once it reaches a revision, it
+/// determines how many events every other watcher must receive, so the test knows exactly which
+/// events to wait for and detects lost ones.
 final class WatchLog {
   private static final Duration DELIVERY_LIMIT = Duration.ofMinutes(2);
 
@@ -23,10 +23,10 @@ final class WatchLog {
   private final NavigableMap<Integer, WatchStream> streams = new TreeMap<>();
   private final List<Event> ledger = new ArrayList<>();
 
-  /// The slot of the stream that contains only the ledger.
+  /// The slot of the stream that holds only the baseline watcher.
   static final int LEDGER_SLOT = -1;
 
-  /// The slot of the stream that [LockStep] uses to find out whether late watchers have started.
+  /// The slot of the stream that [LockStep] uses to check whether unsynced watchers have caught up.
   static final int PROBE_SLOT = -2;
 
   void locked(Runnable action) {
@@ -39,7 +39,7 @@ final class WatchLog {
     }
   }
 
-  /// Puts a stream into a slot, and so replaces the previous one.
+  /// Stores a stream in a slot, replacing the previous one.
   void open(int slot, WatchStream stream) {
     lock.lock();
     try {
@@ -58,8 +58,8 @@ final class WatchLog {
     }
   }
 
-  /// Waits until every watcher has received all its events up to `revision`, which is the newest
-  /// one in the store. Returns a description of what is missing, if anything.
+  /// Waits until every watcher has received its events up to `revision`, the store's current
+  /// revision. Returns a description of what is missing, if anything.
   Optional<String> settle(long revision) throws InterruptedException {
     long remaining = DELIVERY_LIMIT.toNanos();
     lock.lock();
@@ -111,7 +111,7 @@ final class WatchLog {
     return text.append("\n  ledger has ").append(ledger.size()).append(" events").toString();
   }
 
-  /// The events that each watcher has received since the last call.
+  /// Returns the events each watcher has received since the last call.
   NavigableMap<String, List<Event>> takeNewEvents() {
     NavigableMap<String, List<Event>> events = new TreeMap<>();
     lock.lock();
@@ -129,7 +129,7 @@ final class WatchLog {
     return events;
   }
 
-  /// The responses that ended watchers because of a compaction.
+  /// Returns the responses that canceled watchers because of a compaction.
   NavigableMap<String, String> endings() {
     NavigableMap<String, String> endings = new TreeMap<>();
     lock.lock();
@@ -152,7 +152,7 @@ final class WatchLog {
     return endings;
   }
 
-  /// All violations of the rules for watch streams so far.
+  /// Returns all violations of the watch stream guarantees so far.
   List<String> breaches() {
     List<String> breaches = new ArrayList<>();
     lock.lock();

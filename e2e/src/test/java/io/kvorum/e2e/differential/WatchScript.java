@@ -6,7 +6,7 @@ import io.kvorum.proto.etcd.WatchCreateRequest.FilterType;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Creates random watchers on a few streams (spec/api.md §3.3).
+/// Generates random watchers on a few streams (spec/api.md §3.3).
 final class WatchScript {
   private static final int STREAMS = 3;
   private static final int MOST_WATCHERS_PER_STREAM = 7;

@@ -20,10 +20,9 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/// One watch stream to one server. Assigns each response to the request or the watcher to which it
-/// belongs.
+/// A watch stream to one server. Routes each response to its request or watcher.
 ///
-/// The lock of the [WatchLog] guards the fields. The thread of the script sends the requests.
+/// The fields are guarded by the [WatchLog] lock. Requests are sent from the script's thread.
 final class WatchStream implements ClientResponseObserver<WatchRequest, WatchResponse> {
   private record Creation(Command.WatchCreate command, CompletableFuture<Answer> answer) {}
 
@@ -68,7 +67,7 @@ final class WatchStream implements ClientResponseObserver<WatchRequest, WatchRes
     return answer;
   }
 
-  /// Cancels a watcher. The server does not answer if the id is not in use.
+  /// Cancels a watcher. The server does not respond if the ID is not in use.
   CompletableFuture<Answer> cancel(long watchId) {
     CompletableFuture<Answer> answer = new CompletableFuture<>();
     log.locked(

@@ -6,7 +6,7 @@ import io.kvorum.proto.etcd.WatchCreateRequest.FilterType;
 import io.kvorum.proto.mvcc.Event;
 import java.util.Comparator;
 
-/// The events that a watcher asked for, and the revision with which it begins (spec/api.md §3.3).
+/// The events a watcher requested and its start revision (spec/api.md §3.3).
 record WatchedRange(
     ByteString key, ByteString end, boolean puts, boolean deletes, long firstRevision) {
   private static final ByteString ZERO = ByteString.copyFrom(new byte[] {0});

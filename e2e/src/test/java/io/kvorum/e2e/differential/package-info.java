@@ -1,16 +1,15 @@
-/// The differential test. It sends the same random script to an etcd and to a subject, usually
-/// Kvorum, through real gRPC connections. All answers and all watch events must be equal, field by
-/// field.
+/// Differential tests. The same random script is sent over gRPC to etcd and to a subject, usually
+/// Kvorum. All responses and watch events must match field by field.
 ///
-/// Start reading at [io.kvorum.e2e.differential.DifferentialRun], which sends each
+/// Start with [io.kvorum.e2e.differential.DifferentialRun], which sends each
 /// [io.kvorum.e2e.differential.Command] to both [io.kvorum.e2e.differential.Peer]s.
-/// [io.kvorum.e2e.differential.ExpectedDifferences] lists the differences that are allowed, with
-/// their reasons. [io.kvorum.e2e.differential.AnswerForm] removes differences that mean nothing,
-/// such as ids, terms and the order of equal elements. [io.kvorum.e2e.differential.ScriptGenerator]
-/// and the `...Script` classes create the scripts.
+/// [io.kvorum.e2e.differential.ExpectedDifferences] lists the allowed differences and their
+/// reasons. [io.kvorum.e2e.differential.AnswerForm] removes insignificant ones, such as IDs, terms
+/// and the order of ties. [io.kvorum.e2e.differential.ScriptGenerator] and the `...Script` classes
+/// generate the scripts.
 ///
-/// The script runs on the thread of the test. Answers arrive on the threads of the channels. The
-/// lock in [io.kvorum.e2e.differential.WatchLog] guards everything that is recorded about watchers.
+/// The script runs on the test thread, and responses arrive on channel threads. The lock in
+/// [io.kvorum.e2e.differential.WatchLog] guards all recorded watch state.
 @NullMarked
 package io.kvorum.e2e.differential;
 

@@ -34,7 +34,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Flips a bit in the table files of a member, which must then stop and say why (decision 41).
+/// Flips a bit in a member's SST files. The member must stop and report the reason (decision 41).
 class DamagedMemberIT {
   private static final Duration LIMIT = Duration.ofSeconds(60);
   private static final String VALUE = "this value gets damaged";
@@ -44,13 +44,13 @@ class DamagedMemberIT {
   private ServerProcess member;
   private ManagedChannel channel;
 
-  /// Starts a member that has dropped its log, and has nothing of the damaged blocks in its cache.
+  /// Starts a member that has compacted its log and has none of the corrupt blocks cached.
   @BeforeEach
   void startDamaged() throws IOException {
     try (ServerProcess intact = ServerProcess.kvorum(directory, "--snapshot-catchup-entries=1");
         Client client = Client.of(intact.endpoint())) {
       channel = intact.newChannel();
-      // Merging two overlapping files leaves one that RocksDB does not rewrite by itself.
+      // Compacting two overlapping files leaves one that RocksDB does not rewrite on its own.
       putLargeAndDefragment(client, "a", "n");
       var _ = client.kv().put("m", VALUE).join();
       putLargeAndDefragment(client, "i", "n"); // health checks read the block of "i"
@@ -92,7 +92,7 @@ class DamagedMemberIT {
   private void assertStopsWithFileAndRemedy() throws Exception {
     assertThat(member.awaitExit(LIMIT)).isEqualTo(74);
     assertThat(Files.readAllLines(member.logFile()))
-        .filteredOn(line -> line.contains("storage failed, the member stops"))
+        .filteredOn(line -> line.contains("storage failure; stopping member"))
         .singleElement()
         .asString()
         .containsPattern("\"error\":\"[^\"]*\\d+\\.sst")

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Starts etcd on the directories of a member, as the rollback of an image does (decision 41).
+/// Starts etcd on a member's directories, as happens when an image is rolled back (decision 41).
 class EtcdRollbackIT {
   @TempDir private Path directory;
 

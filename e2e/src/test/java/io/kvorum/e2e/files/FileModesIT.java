@@ -18,13 +18,13 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Checks the modes of everything that a member and a restore create (decision 41).
+/// Checks the permissions of every file created by a member or a restore (decision 41).
 class FileModesIT {
   private static final Path ROOT = Path.of(System.getProperty("kvorum.root", "."));
 
   @TempDir private Path directory;
 
-  /// The command line of the launcher that users run, after `umask`.
+  /// Returns a command line that runs the user-facing launcher with `umask`.
   private List<String> launcher(String umask, String... arguments) {
     List<String> command =
         new ArrayList<>(
@@ -45,7 +45,7 @@ class FileModesIT {
     return command;
   }
 
-  /// Runs a member that creates all kinds of files below `created`, and returns its first backup.
+  /// Runs a member that creates every kind of file under `created`, and returns its first backup.
   private Path serve(List<String> program, Path created) throws Exception {
     Path socket = directory.resolve("socket");
     Path backups = created.resolve("backups/new");

@@ -1,5 +1,5 @@
-/// Tests of a member's files: their modes, and what happens when they are damaged or etcd finds
-/// them.
+/// Tests a member's files: their permissions, and what happens when they are corrupted or opened by
+/// etcd.
 @NullMarked
 package io.kvorum.e2e.files;
 

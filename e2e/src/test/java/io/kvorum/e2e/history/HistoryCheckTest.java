@@ -15,7 +15,7 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
-/// Checks that [HistoryCheck] accepts correct histories and notices every kind of error.
+/// Checks that [HistoryCheck] accepts correct histories and detects every kind of anomaly.
 class HistoryCheckTest {
   private static final Outcome REFUSED = new Outcome.Rejected();
   private static final Outcome UNKNOWN = new Outcome.Unknown();
@@ -284,8 +284,8 @@ class HistoryCheckTest {
         .anySatisfy(violation -> assertThat(violation).contains(text));
   }
 
-  /// Executes each request at one instant between its invocation and its return, as a linearizable
-  /// store does. Many requests are in progress at the same time.
+  /// Executes each request at a single instant between its invocation and its return, like a
+  /// linearizable store. Many requests are in flight concurrently.
   private static final class CorrectStore {
     final List<Operation> history = new ArrayList<>();
     final CommittedHistory committed = new CommittedHistory();

@@ -42,7 +42,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 /// The catalog of hostile clients. Each runs with any [Testbed.User]'s token, or with none. Those
 /// that write use a few small keys, so they cannot fill the storage quota.
 enum Attack {
-  // Requests that are far larger once they are decoded.
+  // Requests that expand greatly when decoded.
   GZIP_BOMBS,
   UNKNOWN_GROUPS,
   EMPTY_TXN_OPS,
@@ -88,7 +88,7 @@ enum Attack {
   PEER_CONNECTIONS,
   PEER_INCOMPLETE_FRAMES;
 
-  /// Just below the size of the largest message that a member decodes by default.
+  /// Just below the default maximum message size.
   private static final int LARGE_BYTES = 1_900_000;
 
   private static final int PEER_FRAME_BYTES = 16 << 20;
@@ -219,7 +219,7 @@ enum Attack {
     return PutRequest.newBuilder().setKey(hostileKey(1)).setValue(repeat("v", 16));
   }
 
-  /// 128 different compares that all hold, so that each has to read nearly all keys.
+  /// 128 distinct compares that all succeed, so that each has to scan nearly all keys.
   private static TxnRequest.Builder rangeCompares() {
     TxnRequest.Builder txn = TxnRequest.newBuilder();
     for (int i = 0; i < 128; i++) {
@@ -320,7 +320,7 @@ enum Attack {
     };
   }
 
-  /// Introduces itself as a new member of the cluster, and then never finishes its largest frame.
+  /// Handshakes as a new cluster member, then sends a maximum-size frame and never finishes it.
   private static Attacker.Script unknownPeer(Testbed.Member target) {
     AtomicInteger connections = new AtomicInteger();
     byte[] start = new byte[PEER_FRAME_BYTES - 1];

@@ -12,14 +12,13 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
-/// The connections of one running [Attack], each on a virtual thread. Every kind of rejection is
-/// tolerated: a connection that the server closes is opened again after a pause, until the attacker
-/// is closed.
+/// The connections of one running [Attack], each on a virtual thread. All rejections are tolerated:
+/// a connection closed by the server is reopened after a pause, until the attacker is closed.
 final class Attacker implements AutoCloseable {
   private static final Duration RECONNECT_PAUSE = Duration.ofSeconds(1);
 
-  /// A server may push back by not reading from a socket, which a client cannot tell from a slow
-  /// server. After this time, the attack counts as delivered anyway.
+  /// A server can apply backpressure by not reading from a socket, which looks like a slow server
+  /// to the client. After this timeout the attack counts as delivered anyway.
   private static final Duration DELIVERY_TIMEOUT = Duration.ofSeconds(20);
 
   private final Testbed.Member target;
@@ -29,12 +28,12 @@ final class Attacker implements AutoCloseable {
   private final AtomicLong endedCalls = new AtomicLong();
   private final AtomicLong responseBytes = new AtomicLong();
 
-  /// What a hostile client does with a new connection.
+  /// The behavior of a hostile client on a new connection.
   interface Script {
     void run(Socket socket, Progress progress) throws IOException, InterruptedException;
   }
 
-  /// Collects what happens on one connection and its successors. Used by their thread.
+  /// Tracks progress on one connection across reconnects. Confined to its thread.
   final class Progress {
     private boolean isDelivered;
 
@@ -124,17 +123,17 @@ final class Attacker implements AutoCloseable {
     var _ = deliveries.tryAcquire(threads.size(), DELIVERY_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
   }
 
-  /// How many gRPC calls the server has completed or rejected.
+  /// Returns the number of gRPC calls the server has completed or rejected.
   long endedCalls() {
     return endedCalls.get();
   }
 
-  /// The size of the responses so far. A rejected gRPC call has none.
+  /// Returns the total response bytes so far. A rejected gRPC call contributes none.
   long responseBytes() {
     return responseBytes.get();
   }
 
-  /// Resets all connections. Interrupting a virtual thread closes the socket that it waits for.
+  /// Resets all connections. Interrupting a virtual thread closes the socket it is blocked on.
   @Override
   public void close() {
     threads.forEach(Thread::interrupt);

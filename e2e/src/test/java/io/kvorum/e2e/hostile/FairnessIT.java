@@ -57,7 +57,7 @@ class FairnessIT {
         Session session = testbed.connect(member, User.WELL_BEHAVED)) {
       attacker.awaitDelivered();
 
-      // The first range may overtake the attacker's, the second one cannot.
+      // The first range can overtake the attacker's, but the second cannot.
       for (int i = 0; i < 2; i++) {
         assertThat(session.kv().range(Dataset.allKeys().build()).getKvsCount())
             .isEqualTo(Dataset.KEY_COUNT);
@@ -65,7 +65,7 @@ class FairnessIT {
     }
   }
 
-  /// A client that had to wait for each Txn would get in at most one round per Txn.
+  /// A client blocked by each Txn would complete at most one round per Txn.
   @ParameterizedTest
   @EnumSource(names = {"READ_ONLY_COMPARES", "WRITING_COMPARES"})
   void longTxnsInARow_keepAlivesAndSmallReads_overtakeThem(Attack attack) throws Exception {

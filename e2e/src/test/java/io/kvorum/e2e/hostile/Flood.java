@@ -14,8 +14,9 @@ import java.util.List;
 import java.util.Optional;
 import java.util.zip.GZIPOutputStream;
 
-/// Describes many identical gRPC calls, and how they misbehave. By default they don't: each sends
-/// its request, half-closes, and reads the response. Not modified once an [Attacker] has it.
+/// Describes many identical gRPC calls and how they misbehave. By default each call is
+/// well-behaved: it sends its request, half-closes, and reads the response. Must not be modified
+/// once passed to an [Attacker].
 final class Flood {
   private final String method;
   private final List<Header> extraHeaders = new ArrayList<>();

@@ -21,12 +21,11 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
-/// Makes the calls of a [Flood] on one HTTP/2 connection. It obeys flow control, so that the server
-/// has no protocol error as an excuse to close the connection, and it decodes no response.
+/// Makes the calls of a [Flood] on one HTTP/2 connection. Obeys flow control, so the server cannot
+/// close the connection for a protocol error, and does not decode responses.
 ///
-/// It starts a first wave of calls, and reports when that is delivered: the server has processed
-/// everything that it allowed the client to send. From then on, it replaces the calls that have
-/// ended. Used by one thread.
+/// Starts a first wave of calls and reports delivery once the server has processed everything it
+/// allowed the client to send. After that, replaces calls as they finish. Not thread-safe.
 final class FloodConnection {
   private static final int ACK = 1;
   private static final int MAX_CONCURRENT_STREAMS = 3;
@@ -36,10 +35,11 @@ final class FloodConnection {
   private static final int UNREAD_WINDOW_BYTES = 16;
   private static final int FRAME_BYTES = 16_384;
 
-  /// Input is drained after this many frames, so that both sides cannot block in a write.
+  /// Input is drained after this many frames, to avoid a deadlock with both sides blocked on
+  /// writes.
   private static final int BATCH_FRAMES = 64;
 
-  /// How often ended calls are replaced. It bounds the CPU time that instant rejections cost.
+  /// How often finished calls are replaced. Bounds the CPU time spent on immediate rejections.
   private static final int TICK_MILLIS = 200;
 
   private final Socket socket;
@@ -58,7 +58,7 @@ final class FloodConnection {
   private int unacknowledgedSettings;
   private int callsToStart;
 
-  /// The body of a request that is not yet sent completely.
+  /// A partially sent request body.
   private static final class Upload {
     long sentBytes;
     long grantedBytes;

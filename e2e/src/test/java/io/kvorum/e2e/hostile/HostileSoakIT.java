@@ -69,7 +69,7 @@ class HostileSoakIT {
     Duration duration = Duration.ofSeconds(Long.getLong("kvorum.hostile.seconds", 20));
     System.out.printf("hostile soak: -Dkvorum.seed=%d, logs in %s%n", seed, directory);
     // Long runs use the production defaults: the C2 compiler, whose memory counts toward the limit,
-    // and the full cost of a login.
+    // and the full bcrypt cost.
     Options options =
         duration.toMinutes() < 5 ? Options.of(3, MEMORY_MIB) : new Options(3, MEMORY_MIB, "", 10);
     try (Testbed testbed = Testbed.start(directory, options, Dataset.values())) {
@@ -106,7 +106,7 @@ class HostileSoakIT {
     awaitClients();
   }
 
-  /// Draws without replacement, so that every attack runs as every user before any repeats.
+  /// Samples without replacement, so that every attack runs as every user before any repeats.
   private Choice draw() {
     if (deck.isEmpty()) {
       for (Attack attack : attacks) {

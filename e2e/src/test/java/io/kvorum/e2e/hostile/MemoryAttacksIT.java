@@ -26,7 +26,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// No client can make a member run out of memory, or claim the memory that others need.
+/// No client can make a member run out of memory or starve other clients of memory.
 @Tag("slow")
 class MemoryAttacksIT {
   private static final Options SMALL_MEMBER = Options.of(1, 512);
@@ -118,7 +118,7 @@ class MemoryAttacksIT {
                       .build());
         }
       } catch (StatusRuntimeException e) {
-        // On a busy machine, applying the command takes longer than the member lets a call wait.
+        // On a busy machine, applying the command takes longer than the request timeout.
         assertThat(e).hasMessageContaining("etcdserver: request timed out");
       }
 
@@ -156,9 +156,8 @@ class MemoryAttacksIT {
     return copyFromUtf8("hostile/numbered/" + (1_000 + number));
   }
 
-  /// Attacks the leader. During and after the attack, a client that was already connected must be
-  /// served, and so must new ones with large requests. No member exits, and the term stays the
-  /// same.
+  /// Attacks the leader. During and after the attack, an existing client and new clients with large
+  /// requests must be served. No member may exit, and the term must not change.
   private static void assertHarmless(Testbed testbed, User user, Attack attack) throws Exception {
     Member leader = testbed.leader();
     List<Long> terms = testbed.terms();

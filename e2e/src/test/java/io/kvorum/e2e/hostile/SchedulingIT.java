@@ -24,7 +24,7 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
-/// CPU-intensive work runs at normal priority. A thread with a lower one starves on a busy host,
+/// CPU-intensive work must run at normal priority. A lower-priority thread starves on a busy host
 /// and then stalls the whole JVM at the next safepoint.
 @Tag("slow")
 class SchedulingIT {
@@ -71,7 +71,7 @@ class SchedulingIT {
       Map<String, String> priorities = threadPriorities(member.process().pid());
       assertThat(priorities).isNotEmpty();
       priorities.values().removeIf(inherited::equals);
-      assertThat(priorities).as("threads with another priority than %s", inherited).isEmpty();
+      assertThat(priorities).as("threads with a priority other than %s", inherited).isEmpty();
     }
   }
 

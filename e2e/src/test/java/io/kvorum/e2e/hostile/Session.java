@@ -15,8 +15,8 @@ import io.kvorum.proto.etcd.MaintenanceGrpc;
 import java.time.Duration;
 import java.util.Optional;
 
-/// An ordinary gRPC connection to a member, whose calls carry a token if there is one. It never
-/// retries, so that a test sees every rejection.
+/// A regular gRPC connection to a member, with an optional auth token. Never retries, so tests see
+/// every rejection.
 final class Session implements AutoCloseable {
   /// A member that takes longer than this to respond counts as frozen.
   static final Duration CALL_TIMEOUT = Duration.ofSeconds(30);

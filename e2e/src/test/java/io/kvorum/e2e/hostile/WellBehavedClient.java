@@ -30,11 +30,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
 
-/// A client that the attacks must not harm. It has its own user and one connection, from the same
-/// address as the attackers. It holds a lease with a key, and watches another key that it writes.
-/// Any failed call, a lost lease, and a missing or extra event fail the test.
+/// A client that the attacks must not affect. It has its own user and one connection, from the same
+/// address as the attackers. It holds a lease with a key, and watches another key that it writes. A
+/// failed call, a lost lease, or a missing or extra event fails the test.
 ///
-/// A test either makes single calls, or lets [#start] repeat them in the background.
+/// Tests either make individual calls or use [#start] to repeat them in the background.
 final class WellBehavedClient implements AutoCloseable {
   static final Duration PAUSE = Duration.ofMillis(100);
 
@@ -109,7 +109,7 @@ final class WellBehavedClient implements AutoCloseable {
     return response;
   }
 
-  /// Repeats each kind of call on a thread of its own, with a [#PAUSE] between rounds.
+  /// Repeats each kind of call on a dedicated thread, with a [#PAUSE] between rounds.
   WellBehavedClient start() {
     repeat("keep-alive", this::keepAlive);
     repeat("list", this::list);
@@ -151,12 +151,12 @@ final class WellBehavedClient implements AutoCloseable {
     }
   }
 
-  /// The highest latency so far of each kind of call.
+  /// Returns the maximum latency so far for each kind of call.
   Map<String, Long> worstMillis() {
     return worstMillis;
   }
 
-  /// The highest latency of any call since this method was last called.
+  /// Returns the maximum latency of any call since this method was last called.
   long takeRecentWorstMillis() {
     return recentWorstMillis.getAndSet(0);
   }

@@ -12,14 +12,14 @@ import java.util.Optional;
 
 /// Connects clients to the members of a cluster.
 ///
-/// @param endpoints the address `127.0.0.1:port` of each member
-/// @param certificates what the clients present; empty if the members do not use TLS
+/// @param endpoints the `127.0.0.1:port` address of each member
+/// @param certificates the client certificates; empty if the members do not use TLS
 record Access(List<String> endpoints, Optional<CertificateFiles> certificates) {
   Access {
     endpoints = List.copyOf(endpoints);
   }
 
-  /// Returns a connection to each member.
+  /// Returns a channel to each member.
   List<ManagedChannel> channels() {
     ChannelCredentials credentials =
         certificates
@@ -30,7 +30,7 @@ record Access(List<String> endpoints, Optional<CertificateFiles> certificates) {
         .toList();
   }
 
-  /// Returns a client that knows these members.
+  /// Returns a client configured with these endpoints.
   Client client(List<String> members, Duration callTimeout) {
     Client.Builder builder =
         Client.builder(members.toArray(String[]::new)).callTimeout(callTimeout);

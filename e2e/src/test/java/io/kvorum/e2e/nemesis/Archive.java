@@ -22,8 +22,8 @@ import java.util.OptionalLong;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/// Records every change since the beginning of the run with a watch of all keys. The watch is
-/// always ahead of compactions, so the archive gets the whole history. Safe for any thread.
+/// Records every change in the run by watching all keys. Compactions never overtake this watch, so
+/// it sees the full history. Thread-safe.
 final class Archive implements WatchListener, AutoCloseable {
   private final Watcher watcher;
   private final NavigableMap<Long, List<Change>> revisions = new TreeMap<>();
@@ -58,7 +58,7 @@ final class Archive implements WatchListener, AutoCloseable {
     notifyAll();
   }
 
-  /// Converts an event to the form that the checks use.
+  /// Converts an event to the type used by the checkers.
   static WatchRecord.Event recorded(Event event) {
     String key = text(event.getKv().getKey());
     Change change =
@@ -72,13 +72,12 @@ final class Archive implements WatchListener, AutoCloseable {
     return bytes.toStringUtf8();
   }
 
-  /// The archive contains all changes up to this revision.
+  /// Returns the revision up to which all changes have been recorded.
   synchronized long seenRevision() {
     return seenRevision;
   }
 
-  /// Waits until the archive contains all changes up to `revision`. Returns false if that takes too
-  /// long.
+  /// Waits until all changes up to `revision` are recorded. Returns false on timeout.
   synchronized boolean awaitRevision(long revision, long limitNanos) throws InterruptedException {
     long deadlineNanos = System.nanoTime() + limitNanos;
     while (seenRevision < revision && end == null) {
@@ -91,7 +90,8 @@ final class Archive implements WatchListener, AutoCloseable {
     return seenRevision >= revision;
   }
 
-  /// The last revision up to `revision` that changed a key in `[from, to)`, or 0 if there is none.
+  /// Returns the last revision up to `revision` that changed a key in `[from, to)`, or 0 if there
+  /// is none.
   synchronized long lastRevision(String from, String to, long revision) {
     for (var entry : revisions.headMap(revision, true).descendingMap().entrySet()) {
       if (entry.getValue().stream()
@@ -103,13 +103,13 @@ final class Archive implements WatchListener, AutoCloseable {
     return 0;
   }
 
-  /// The time at which the event of a key's last deletion arrived.
+  /// Returns the arrival time of the key's last delete event.
   synchronized OptionalLong deletedNanos(String key) {
     Long nanos = deletedNanos.get(key);
     return nanos == null ? OptionalLong.empty() : OptionalLong.of(nanos);
   }
 
-  /// Why the watch has ended, if it has.
+  /// Returns the error that closed the watch, if any.
   synchronized Optional<ClientException> end() {
     return Optional.ofNullable(end);
   }
@@ -120,7 +120,7 @@ final class Archive implements WatchListener, AutoCloseable {
     return committed;
   }
 
-  /// The events that the watch received. May be called only after the watch has ended.
+  /// Returns the events the watch received. Call only after the watch is closed.
   WatchRecord record() {
     return record;
   }

@@ -24,8 +24,8 @@ import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 
-/// A client that makes one call after the other: puts, transactions, deletes, and linearizable and
-/// serializable reads. All callers use the same few keys.
+/// A client that makes sequential calls: puts, transactions, deletes, and linearizable and
+/// serializable reads. All workers share the same few keys.
 final class Caller {
   private static final String PREFIX = "k/";
   private static final String PREFIX_END = "k0";
@@ -38,14 +38,14 @@ final class Caller {
   private final Recorder recorder;
   private final SplittableRandom random;
 
-  /// The newest modification of each key that this caller knows of.
+  /// The latest mod revision this worker has seen for each key.
   private final Map<String, Long> known = new HashMap<>();
 
   private int writes;
 
-  /// Creates a caller.
+  /// Creates a worker.
   ///
-  /// @param name the beginning of all values that it writes
+  /// @param name the prefix of every value it writes
   Caller(String name, Client client, Recorder recorder, SplittableRandom random) {
     this.name = name;
     this.client = client;
@@ -104,8 +104,8 @@ final class Caller {
         .ifPresent(answer -> known.put(key, answer.getHeader().getRevision()));
   }
 
-  /// Writes a key if it has not changed since this caller last saw it. Often reads the key before,
-  /// so that the condition usually holds.
+  /// Writes a key if it is unchanged since this worker last saw it. Often reads the key first, so
+  /// that the compare usually succeeds.
   private void compareAndPut(String key) {
     if (random.nextInt(3) > 0) {
       read(Request.Range.ofKey(key));
@@ -165,7 +165,7 @@ final class Caller {
         .forEach(pair -> known.put(Archive.text(pair.getKey()), pair.getModRevision()));
   }
 
-  /// Reads a key at an earlier revision, which may be compacted.
+  /// Reads a key at an earlier revision, which may have been compacted.
   private void readPast(String key) {
     long newest = known.values().stream().mapToLong(Long::longValue).max().orElse(0);
     long revision = newest - random.nextInt(OLDEST_REVISIONS);
@@ -181,7 +181,7 @@ final class Caller {
             Caller::shown);
   }
 
-  /// Reads the keys of all callers, and adds the answer to the history.
+  /// Reads all workers' keys and records the response in the history.
   static RangeResponse readAll(
       Recorder recorder, String name, Client client, boolean isSerializable) {
     return read(recorder, name, client, everything(isSerializable));

@@ -4,11 +4,11 @@ import io.kvorum.e2e.cluster.ClusterMember;
 import java.io.IOException;
 import java.util.List;
 
-/// A fault that has begun.
+/// An active fault.
 ///
 /// @param victims the members that may be down because of it
 record Fault(FaultKind kind, List<ClusterMember> victims, Ending ending) {
-  /// Ends the fault.
+  /// Heals the fault.
   interface Ending {
     void end() throws IOException;
   }

@@ -1,45 +1,45 @@
 package io.kvorum.e2e.nemesis;
 
-/// The kinds of faults. Each fault ends after some time.
+/// The kinds of faults. Each is healed after some time.
 enum FaultKind {
-  /// Kills one member with SIGKILL; in half of the cases, the leader.
+  /// Kills one member with SIGKILL, the leader half of the time.
   KILL_ONE(Area.PROCESS),
-  /// Kills so many members with SIGKILL that no quorum is left.
+  /// Kills enough members with SIGKILL to lose quorum.
   KILL_MAJORITY(Area.PROCESS),
   KILL_ALL(Area.PROCESS),
-  /// Kills one or more members. Some of the data that they had not synced is lost.
+  /// Kills one or more members and discards some of their unsynced data.
   POWER_LOSS(Area.PROCESS),
   /// Stops one member with SIGTERM.
   TERMINATE(Area.PROCESS),
-  /// Removes one member, deletes its data, and adds it again; in half of the cases, the leader.
+  /// Removes one member, wipes its data, and adds it back. Picks the leader half of the time.
   REPLACE(Area.PROCESS),
-  /// Pauses one member with SIGSTOP; in half of the cases, the leader.
+  /// Pauses one member with SIGSTOP, the leader half of the time.
   PAUSE(Area.PROCESS),
-  /// Cuts one member off from all others; in half of the cases, the leader.
+  /// Isolates one member, the leader half of the time.
   ISOLATE(Area.NETWORK),
-  /// Separates the largest possible minority from the other members.
+  /// Partitions the largest possible minority from the other members.
   SPLIT(Area.NETWORK),
-  /// Cuts connections in one direction only: one member cannot send, or cannot receive, or cannot
-  /// receive from one other member.
+  /// An asymmetric partition: one member cannot send, cannot receive, or cannot receive from one
+  /// other member.
   ONE_WAY(Area.NETWORK),
-  /// Separates two halves that can both reach one member.
+  /// Partitions two halves that can both still reach one member.
   BRIDGE(Area.NETWORK),
-  /// Delays all messages between members. Each direction has its own delay.
+  /// Delays all peer messages, with a separate delay for each direction.
   SLOW_LINKS(Area.NETWORK),
-  /// Breaks the connections between members again and again.
+  /// Repeatedly resets peer connections.
   RESETS(Area.NETWORK),
   /// Fills the disk of one member.
   FULL_DISK(Area.DISK),
-  /// Delays the syncs of one member; in half of the cases, of the leader.
+  /// Delays fsync on one member, the leader half of the time.
   SLOW_SYNC(Area.DISK),
-  /// Makes the next sync of one member fail.
+  /// Fails the next fsync on one member.
   FAILING_SYNC(Area.DISK),
-  /// Asks the leader to hand the leadership over to another member.
+  /// Transfers leadership to another member.
   MOVE_LEADER(Area.LEADERSHIP),
-  /// Sets the wall clock of one member forward or back; in half of the cases, of the leader.
+  /// Moves the wall clock of one member forward or back, on the leader half of the time.
   CLOCK_JUMP(Area.CLOCK);
 
-  /// Where a fault takes effect. Two faults may overlap only if their areas differ.
+  /// The subsystem a fault affects. Two faults can overlap only if their areas differ.
   enum Area {
     PROCESS,
     NETWORK,
@@ -58,7 +58,7 @@ enum FaultKind {
     return area;
   }
 
-  /// Whether a member may end by itself because of this fault.
+  /// Returns whether this fault can cause a member to exit.
   boolean mayEndMember() {
     return switch (this) {
       case FULL_DISK, FAILING_SYNC, REPLACE -> true;

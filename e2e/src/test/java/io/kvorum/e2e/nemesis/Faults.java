@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.SplittableRandom;
 
-/// Causes faults of processes and disks. [NetworkFaults] causes those of the network.
+/// Injects process and disk faults. [NetworkFaults] injects network faults.
 final class Faults {
   private static final Duration TERMINATION_LIMIT = Duration.ofMinutes(2);
   private static final Duration REMOVAL_PATIENCE = Duration.ofSeconds(8);
@@ -39,7 +39,7 @@ final class Faults {
     this.network = new NetworkFaults(cluster.network(), cluster.members().size(), random.split());
   }
 
-  /// Causes a fault of this kind at randomly chosen members.
+  /// Injects a fault of this kind into randomly chosen members.
   Fault begin(FaultKind kind) throws IOException, InterruptedException {
     return switch (kind) {
       case KILL_ONE -> kill(kind, List.of(oneOrLeader()));
@@ -63,7 +63,7 @@ final class Faults {
     };
   }
 
-  /// What all power failures together have destroyed.
+  /// Returns the total data lost to power failures.
   PowerFailure.Loss lost() {
     return lost;
   }
@@ -116,8 +116,8 @@ final class Faults {
     return new Fault(FaultKind.TERMINATE, List.of(victim), victim::start);
   }
 
-  /// Removes the member from the cluster. The cluster may refuse this because it would lose its
-  /// quorum. Then [#bringBack] removes the member later.
+  /// Removes the member from the cluster. If that is rejected because it would break quorum,
+  /// [#bringBack] removes it later.
   private Fault replace(ClusterMember victim) throws IOException, InterruptedException {
     replaced = Optional.of(victim);
     if (membership.remove(victim.peerUrl(), REMOVAL_PATIENCE)) {
@@ -126,10 +126,10 @@ final class Faults {
     return new Fault(FaultKind.REPLACE, List.of(victim), () -> {});
   }
 
-  /// Adds the replaced member to the cluster again, and waits until it is healthy. All faults must
-  /// have ended, because a new member that reaches no other member ends by itself.
+  /// Adds the replaced member back and waits until it is healthy. All faults must be healed first,
+  /// because a new member exits if it cannot reach any peer.
   ///
-  /// @return a description of what did not work, if anything
+  /// @return a description of the failure, if any
   Optional<String> bringBack() throws IOException, InterruptedException {
     if (replaced.isEmpty()) {
       return Optional.empty();
@@ -164,7 +164,7 @@ final class Faults {
     return new Fault(kind, List.of(), ending);
   }
 
-  /// The member may end because of this. When the fault ends, it is restarted.
+  /// The member may exit. It is restarted when the fault is healed.
   private static Fault fillDisk(ClusterMember victim) throws IOException {
     Tmpfs disk = victim.disk().orElseThrow();
     disk.fill();
@@ -183,7 +183,7 @@ final class Faults {
     return new Fault(FaultKind.SLOW_SYNC, List.of(victim), syncs::heal);
   }
 
-  /// The member ends at its next sync. When the fault ends, it is restarted.
+  /// The member exits on its next fsync. It is restarted when the fault is healed.
   private static Fault failSync(ClusterMember victim) throws IOException {
     SyncFaults syncs = victim.processFaults().orElseThrow().syncs();
     syncs.fail();
@@ -196,7 +196,7 @@ final class Faults {
         });
   }
 
-  /// This fault ends as soon as it has begun.
+  /// This fault is instantaneous.
   private Fault moveLeader() {
     leadership.moveTo(random.nextInt(cluster.members().size()));
     return new Fault(FaultKind.MOVE_LEADER, List.of(), () -> {});

@@ -14,7 +14,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
-/// Observes which member is the leader by asking all members again and again.
+/// Tracks the leader by polling all members.
 final class Leadership implements AutoCloseable {
   private static final int ANSWER_MILLIS = 300;
   private static final int PAUSE_MILLIS = 100;
@@ -31,17 +31,17 @@ final class Leadership implements AutoCloseable {
     asking = Thread.ofVirtual().name("leadership").start(this::askAgainAndAgain);
   }
 
-  /// The member that was last seen as the leader.
+  /// Returns the last observed leader.
   OptionalInt leader() {
     return leader;
   }
 
-  /// In how many terms a leader was seen.
+  /// Returns the number of terms in which a leader was observed.
   int terms() {
     return terms;
   }
 
-  /// Asks the leader to hand the leadership over to this member. Ignores whether that works.
+  /// Requests a leadership transfer to this member, ignoring the result.
   void moveTo(int member) {
     OptionalInt from = leader;
     Long id = ids.get(member);
@@ -54,7 +54,7 @@ final class Leadership implements AutoCloseable {
               .withDeadlineAfter(MOVE_MILLIS, TimeUnit.MILLISECONDS)
               .moveLeader(MoveLeaderRequest.newBuilder().setTargetID(id).build());
     } catch (StatusRuntimeException _) {
-      return; // it is no longer the leader, or cannot reach the other member
+      return; // it is no longer the leader, or cannot reach the target
     }
   }
 
@@ -69,7 +69,7 @@ final class Leadership implements AutoCloseable {
         TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS);
       }
     } catch (InterruptedException _) {
-      Thread.currentThread().interrupt(); // the observer was closed
+      Thread.currentThread().interrupt(); // the monitor was closed
     }
   }
 
@@ -85,7 +85,7 @@ final class Leadership implements AutoCloseable {
         ledTerms.add(status.getRaftTerm());
       }
     } catch (StatusRuntimeException _) {
-      return; // a member that does not answer does not count as the leader
+      return; // an unresponsive member does not count as the leader
     }
   }
 

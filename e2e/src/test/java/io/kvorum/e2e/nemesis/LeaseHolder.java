@@ -22,8 +22,8 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 
-/// A client that uses one lease after the other. It grants a lease, attaches keys, renews it at any
-/// of the members, and then revokes it or lets it expire.
+/// A client that cycles through leases. It grants a lease, attaches keys, renews it on random
+/// members, and then revokes it or lets it expire.
 final class LeaseHolder implements AutoCloseable {
   static final String PREFIX = "l/";
   private static final int SHORTEST_TTL_SECONDS = 2;
@@ -48,7 +48,7 @@ final class LeaseHolder implements AutoCloseable {
     this.random = random;
   }
 
-  /// Uses one lease after the other until `isStopped` returns true.
+  /// Cycles through leases until `isStopped` returns true.
   void run(BooleanSupplier isStopped) throws InterruptedException {
     while (!isStopped.getAsBoolean()) {
       liveOnce(isStopped);
@@ -108,7 +108,7 @@ final class LeaseHolder implements AutoCloseable {
             answer -> Done.write(answer.getHeader().getRevision()));
   }
 
-  /// Asks one member to renew the lease. Returns whether the lease may still exist.
+  /// Sends a keep-alive to one member. Returns whether the lease may still exist.
   private boolean keepAlive(LeaseRecord lease, long id) {
     long invokedNanos = System.nanoTime();
     Answer answer = new Answer();
@@ -132,7 +132,7 @@ final class LeaseHolder implements AutoCloseable {
     return false;
   }
 
-  /// All leases that this client has had.
+  /// Returns every lease this client has held.
   List<LeaseRecord> leases() {
     return List.copyOf(leases);
   }
@@ -142,7 +142,7 @@ final class LeaseHolder implements AutoCloseable {
     members.forEach(ManagedChannel::shutdownNow);
   }
 
-  /// Receives the first answer of a stream, or nothing if the stream fails.
+  /// Captures the first response of a stream, or empty if the stream fails.
   private static final class Answer implements StreamObserver<LeaseKeepAliveResponse> {
     final CompletableFuture<Optional<LeaseKeepAliveResponse>> future = new CompletableFuture<>();
 

@@ -12,21 +12,20 @@ import java.util.SplittableRandom;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 
-/// All clients of a run: callers, lease holders, watchers, a client that compacts, and the archive.
+/// All clients of a run: KV workers, lease holders, watchers, a compactor, and the change archive.
 ///
-/// For each member there is one caller that knows only this member, so that members without a
-/// connection to the others get requests, too. The other clients know all members, in different
-/// orders.
+/// Each member has one worker pinned to it, so that partitioned members also get requests. The
+/// other clients know all members, in different orders.
 final class Load implements AutoCloseable {
   private static final int CALLERS_OF_ALL = 3;
   private static final int HOLDERS = 2;
   private static final int KEPT_REVISIONS = 150;
   private static final int LONGEST_UNCOMPACTED_MILLIS = 4_000;
 
-  /// This time is short, so that a caller whose member is down soon makes the next call.
+  /// Short, so that a worker whose member is down moves on quickly.
   private static final Duration PATIENCE_WITH_ONE = Duration.ofMillis(1_500);
 
-  /// Longer than a server waits before it reports a timeout.
+  /// Longer than the server's request timeout.
   private static final Duration PATIENCE_WITH_ALL = Duration.ofSeconds(8);
 
   private interface Work {
@@ -109,7 +108,7 @@ final class Load implements AutoCloseable {
     }
   }
 
-  /// Ends all callers after their current calls. The watchers continue.
+  /// Stops all workers after their current calls. The watchers keep running.
   void stop() throws InterruptedException {
     isStopped = true;
     for (Thread thread : threads) {
@@ -133,7 +132,7 @@ final class Load implements AutoCloseable {
     return watchers;
   }
 
-  /// All leases of the run. The archive adds the times at which their keys were deleted.
+  /// Returns all leases of the run, with their key deletion times filled in from the archive.
   List<LeaseRecord> leases() {
     List<LeaseRecord> leases =
         holders.stream().flatMap(holder -> holder.leases().stream()).toList();
@@ -143,7 +142,7 @@ final class Load implements AutoCloseable {
     return leases;
   }
 
-  /// Ends all watches. Nothing is recorded after that.
+  /// Closes all watches. Nothing is recorded afterward.
   void endWatches() {
     watchers.close();
     archive.close();

@@ -25,22 +25,22 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/// A client that takes the lock `shared`. Used by one thread.
+/// A client that acquires the lock `shared`. Not thread-safe.
 interface LockClient {
   String NAME = "shared";
 
-  /// Short, so that faults end some leases.
+  /// Short, so that faults make some leases expire.
   Duration TTL = Duration.ofSeconds(5);
 
-  /// Waits for the lock. Returns nothing if that has failed. The caller should then try again.
+  /// Waits for the lock. Returns empty on failure, in which case the caller should retry.
   Optional<Taken> take() throws InterruptedException;
 
-  /// Takes the lock with the Java client's own algorithm. Begins a new session when the last one
-  /// has ended.
+  /// Acquires the lock with the Java client's recipe. Starts a new session when the previous one
+  /// has expired.
   final class WithSession implements LockClient {
     private final String name;
     private final Client client;
-    private @Nullable Session session; // null before the first one
+    private @Nullable Session session; // null before the first session
 
     WithSession(String name, Client client) {
       this.name = name;
@@ -73,8 +73,8 @@ interface LockClient {
     }
   }
 
-  /// Takes the lock with the service `v3lockpb.Lock` of any member. If a call fails, the next one
-  /// has the same lease, as long as this lives.
+  /// Acquires the lock through the `v3lockpb.Lock` service of any member. A failed call is retried
+  /// with the same lease as long as that lease is alive.
   final class WithService implements LockClient {
     private static final int ANSWER_SECONDS = 20;
 
@@ -123,7 +123,7 @@ interface LockClient {
       return lease.remaining().compareTo(Duration.ZERO) > 0;
     }
 
-    /// Deletes the key. If nobody knows whether that has worked, the lease is given up as well.
+    /// Deletes the key. If the outcome is unknown, also abandons the lease.
     private void leave(KeyRange key) {
       try {
         var _ = client.kv().delete(Delete.of(key)).join();

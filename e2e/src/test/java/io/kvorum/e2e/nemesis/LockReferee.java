@@ -6,8 +6,8 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 
-/// Watches over a lock that many clients of this process take by turns: no two may have it at the
-/// same time, and they must get it in the order in which they came. Safe for any thread.
+/// Checks mutual exclusion and FIFO order for a lock contended by clients in this process.
+/// Thread-safe.
 final class LockReferee {
   private final List<Taken> holders = new ArrayList<>();
   private final List<String> violations = new ArrayList<>();
@@ -15,13 +15,13 @@ final class LockReferee {
   private long lastToken;
   private long longestWaitNanos;
 
-  /// A lock that a client has got.
+  /// An acquired lock.
   ///
-  /// @param token the revision at which the client came; the fencing token
-  /// @param isHeld whether the client still believes that it has the lock
+  /// @param token the fencing token: the revision at which the client joined the queue
+  /// @param isHeld whether the client still believes it holds the lock
   record Taken(String client, long token, BooleanSupplier isHeld, Runnable release) {}
 
-  /// A client has got the lock. Returns false if it has lost it again before it could tell.
+  /// Records an acquisition. Returns false if the client has already lost the lock.
   synchronized boolean taken(Taken lock, long waitedNanos) {
     for (Taken other : holders) {
       if (other.isHeld().getAsBoolean()) {
@@ -42,12 +42,12 @@ final class LockReferee {
     return true;
   }
 
-  /// A client is about to release the lock.
+  /// Records that a client is about to release the lock.
   synchronized void given(Taken lock) {
     holders.remove(lock);
   }
 
-  /// How often each client has had the lock.
+  /// Returns the number of acquisitions per client.
   synchronized Map<String, Integer> turns() {
     return Map.copyOf(turns);
   }

@@ -32,19 +32,18 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Fifty clients want the same lock, while members are killed, and connections between members and
-/// to clients are cut. Never may two clients have the lock, nobody may be overtaken, and nobody may
-/// wait for ever.
+/// Fifty clients contend for one lock while members are killed and peer and client connections are
+/// cut. The lock must stay mutually exclusive and FIFO, and no client may starve.
 ///
-/// `-Dkvorum.locks.seconds` sets how long there are faults, `-Dkvorum.seed` repeats the random
-/// choices of a run, and `-Dkvorum.ledger=FILE` appends the result to a file.
+/// `-Dkvorum.locks.seconds` sets how long faults are injected, `-Dkvorum.seed` reproduces the
+/// random choices of a run, and `-Dkvorum.ledger=FILE` appends the result to a file.
 @Tag("soak")
 class LocksUnderFaultsIT {
   private static final int SECONDS = Integer.getInteger("kvorum.locks.seconds", 10);
   private static final long SEED = Seeds.forThisRun();
   private static final int CONTENDERS = 50;
 
-  /// Every fifth contender uses the service of the server.
+  /// Every fifth contender uses the server's Lock service.
   private static final int SERVICE_SHARE = 5;
 
   private static final Duration CALL_TIMEOUT = Duration.ofSeconds(3);
@@ -196,7 +195,7 @@ class LocksUnderFaultsIT {
     }
   }
 
-  /// Waits until everybody has had the lock once more. Returns who has not.
+  /// Waits until every client has acquired the lock once more, and returns those that have not.
   private List<String> awaitEverybody(Map<String, Integer> before) throws InterruptedException {
     List<String> waiting = new ArrayList<>();
     for (int i = 0; i < CONTENDERS; i++) {

@@ -12,8 +12,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
-/// Changes the membership of the cluster like an operator. It asks one member after the other until
-/// one has made the change. If the outcome of a request is unknown, the list of members shows it.
+/// Changes cluster membership as an operator would, trying each member in turn until one succeeds.
+/// An unknown outcome is resolved by checking the member list.
 final class Membership implements AutoCloseable {
   private static final int ANSWER_MILLIS = 3_000;
   private static final int PAUSE_MILLIS = 100;
@@ -24,8 +24,7 @@ final class Membership implements AutoCloseable {
     members = access.channels();
   }
 
-  /// A request for a change to one member. Throws if the change is refused or its outcome is
-  /// unknown.
+  /// Sends a membership change to one member. Throws if it is rejected or its outcome is unknown.
   private interface Change {
     void ask(ClusterGrpc.ClusterBlockingStub member);
   }
@@ -56,8 +55,8 @@ final class Membership implements AutoCloseable {
         });
   }
 
-  /// Finds a member by its peer URL. The read is linearizable, so it shows every change that was
-  /// acknowledged before.
+  /// Finds a member by peer URL. The read is linearizable, so it reflects every acknowledged
+  /// change.
   private static Optional<Member> find(ClusterGrpc.ClusterBlockingStub member, String peerUrl) {
     return member
         .memberList(MemberListRequest.newBuilder().setLinearizable(true).build())
@@ -77,7 +76,7 @@ final class Membership implements AutoCloseable {
                   .withDeadlineAfter(ANSWER_MILLIS, TimeUnit.MILLISECONDS));
           return true;
         } catch (StatusRuntimeException _) {
-          TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS); // then the next member is asked
+          TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS); // then try the next member
         }
       }
     }

@@ -17,9 +17,9 @@ import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
-/// Causes one fault after the other in a cluster, and sometimes two at the same time. The pauses
-/// between them are usually long enough for the cluster to accept writes again. Every kind of fault
-/// has its turn before any kind is repeated.
+/// Injects faults into a cluster sequentially, sometimes two at a time. The pauses between them are
+/// usually long enough for the cluster to accept writes again. Every kind of fault occurs once
+/// before any is repeated.
 final class Nemesis {
   private static final int SHORTEST_CALM_MILLIS = 200;
   private static final int LONGEST_CALM_MILLIS = 2_500;
@@ -39,10 +39,9 @@ final class Nemesis {
 
   /// Creates the nemesis.
   ///
-  /// @param kinds the kinds of faults that are possible on this machine
-  /// @param deck the kinds whose turn comes next; the following run continues with those that are
-  ///   left
-  /// @param acknowledgedWrites returns the number of acknowledged writes so far
+  /// @param kinds the kinds of faults supported on this machine
+  /// @param deck the kinds to inject next; the following run continues with the remainder
+  /// @param acknowledgedWrites returns the number of writes acknowledged so far
   Nemesis(
       Cluster cluster,
       Faults faults,
@@ -58,8 +57,8 @@ final class Nemesis {
     this.random = random;
   }
 
-  /// Causes faults until the time `endNanos`, and returns when all of them have ended. All members
-  /// have then been started again, but may not be healthy yet.
+  /// Injects faults until `endNanos` and returns once all are healed. All members have been
+  /// restarted by then, but may not be healthy yet.
   void run(long endNanos) throws IOException, InterruptedException {
     pause(SHORTEST_CALM_MILLIS, LONGEST_CALM_MILLIS);
     while (System.nanoTime() < endNanos) {
@@ -104,8 +103,8 @@ final class Nemesis {
     return deck.removeFirst();
   }
 
-  /// Starts the members that do not run. A member may have ended by itself only if one of these
-  /// faults explains it.
+  /// Starts the members that are down. A member may have exited only if one of these faults
+  /// explains it.
   private void startAll(List<Fault> ended) throws IOException, InterruptedException {
     faults.bringBack().ifPresent(violations::add);
     Set<ClusterMember> excused = new HashSet<>();
@@ -133,7 +132,7 @@ final class Nemesis {
     TimeUnit.MILLISECONDS.sleep(random.nextInt(shortestMillis, longestMillis));
   }
 
-  /// How many faults of each kind there were.
+  /// Returns the number of faults of each kind.
   Map<FaultKind, Integer> counts() {
     return counts;
   }

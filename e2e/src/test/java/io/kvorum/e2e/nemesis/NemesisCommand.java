@@ -30,7 +30,7 @@ final class NemesisCommand {
     this.options = options;
   }
 
-  /// Exits with status 0 if no run has found a violation.
+  /// Exits with status 0 if no run found a violation.
   public static void main(String[] words) throws IOException, InterruptedException {
     try {
       boolean isClean = new NemesisCommand(parse(words)).run();

@@ -24,10 +24,10 @@ class NemesisIT {
   private static final int RUNS = Integer.getInteger("kvorum.nemesis.runs", 1);
   private static final int SECONDS = Integer.getInteger("kvorum.nemesis.seconds", 20);
 
-  /// After this time, every kind of fault has had its turn, whatever the seed.
+  /// Long enough for every kind of fault to occur, with any seed.
   private static final int SECONDS_FOR_ALL_FAULTS = 180;
 
-  /// If a run finds a violation, its directory with the members' output is kept here.
+  /// The directory of a failed run, with the members' output, is kept here.
   private final Path directory = Path.of(System.getProperty("java.io.tmpdir"));
 
   @Test
@@ -44,7 +44,7 @@ class NemesisIT {
     assertKept(run(ServerKind.ETCD, 1, Math.min(SECONDS, 20)));
   }
 
-  /// Makes runs with three and with five members by turns.
+  /// Alternates between three-member and five-member runs.
   private List<Report> run(ServerKind kind, int runs, int seconds) throws Exception {
     List<Report> reports = new ArrayList<>();
     Deque<FaultKind> deck = new ArrayDeque<>();

@@ -27,24 +27,24 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.stream.Stream;
 
-/// One run. It starts a new cluster with clients and causes faults for a while. Then it waits until
-/// all members are equal, and checks every answer that the clients got.
+/// A single run. Starts a new cluster with clients and injects faults for a while, then waits for
+/// the members to converge and checks every response the clients received.
 ///
-/// The seed determines the load and the faults, but not the timing of processes and threads.
+/// The seed determines the workload and the faults, but not process and thread timing.
 final class NemesisRun {
   private static final int DISK_MEBIBYTES = 600;
   private static final String SNAPSHOT_INSTALLED = "\"msg\":\"installed snapshot\"";
   private static final int[] SNAPSHOT_COUNTS = {100, 1_000, 10_000};
 
-  /// If this number is small, a member that was down for a while needs a snapshot.
+  /// With a small value, a member that was down for a while needs a snapshot.
   private static final int[] CATCH_UP_ENTRIES = {20, 200, 5_000};
 
-  /// [Settlement] checks when leases must have ended, so [LeaseCheck] gets no limit.
+  /// [Settlement] checks that leases eventually expire, so [LeaseCheck] gets no limit.
   private static final long NO_LIMIT_NANOS = Duration.ofDays(1).toNanos();
 
   /// The settings of a run.
   ///
-  /// @param isEncrypted whether members and clients use TLS, and present certificates to each other
+  /// @param isEncrypted whether members and clients use mutual TLS
   record Settings(
       ServerKind kind, int members, long seed, Duration duration, boolean isEncrypted) {}
 
@@ -62,9 +62,10 @@ final class NemesisRun {
     this.random = new SplittableRandom(settings.seed());
   }
 
-  /// Makes a run in a new directory below `parent`. If it finds violations, the directory is kept.
+  /// Executes a run in a new directory under `parent`. The directory is kept if there are
+  /// violations.
   ///
-  /// @param deck the kinds of faults whose turn comes next, which is passed on from run to run
+  /// @param deck the kinds of faults to inject next, carried over from run to run
   static Report run(Settings settings, Path parent, Deque<FaultKind> deck)
       throws IOException, InterruptedException {
     Path directory = Files.createTempDirectory(parent, "nemesis-");
@@ -75,9 +76,9 @@ final class NemesisRun {
     return report;
   }
 
-  /// The kinds of faults that are possible with this server and on this machine. A separate disk
-  /// for each member needs the right to mount it. Faults of syncs and clocks need a C compiler, and
-  /// a server that uses the system's C library.
+  /// Returns the kinds of faults supported by this server and machine. Per-member disks require
+  /// permission to mount. Fsync and clock faults require a C compiler and a server that uses the
+  /// system libc.
   private Set<FaultKind> available() {
     Set<FaultKind> kinds = EnumSet.allOf(FaultKind.class);
     if (!hasDisks) {
@@ -170,7 +171,7 @@ final class NemesisRun {
     }
   }
 
-  /// How many snapshots the members have received and installed.
+  /// Returns the number of snapshots the members have installed.
   private static long snapshots(Cluster cluster) throws IOException {
     long installed = 0;
     for (ClusterMember member : cluster.members()) {
@@ -193,9 +194,8 @@ final class NemesisRun {
       violations.addAll(
           switch (settings.kind()) {
             case KVORUM -> LeaseCheck.violations(lease, committed, NO_LIMIT_NANOS);
-            // In etcd, a leader that was paused or cut off may continue to renew and revoke leases
-            // for a while after another one was elected:
-            // https://github.com/etcd-io/etcd/issues/15247.
+            // In etcd, a paused or partitioned leader can keep renewing and revoking leases for a
+            // while after a new leader is elected: https://github.com/etcd-io/etcd/issues/15247.
             case ETCD -> LeaseCheck.atomicityViolations(lease, committed);
           });
     }

@@ -11,8 +11,8 @@ import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 
-/// Causes faults of the network between members. Ending one of them would end all others, too, so
-/// there may be only one at a time.
+/// Injects faults into the peer network. Healing one heals all, so only one can be active at a
+/// time.
 final class NetworkFaults {
   private static final int LONGEST_DELAY_MILLIS = 150;
   private static final int LONGEST_UNBROKEN_MILLIS = 400;
@@ -82,14 +82,14 @@ final class NetworkFaults {
                       TimeUnit.MILLISECONDS.sleep(pauses.nextInt(LONGEST_UNBROKEN_MILLIS));
                     }
                   } catch (InterruptedException _) {
-                    Thread.currentThread().interrupt(); // the fault has ended
+                    Thread.currentThread().interrupt(); // the fault was healed
                   }
                 });
     return resetting::interrupt;
   }
 
-  /// Ends the fault. Messages that were held back either arrive late, or are lost because all
-  /// connections are reset first.
+  /// Heals the fault. Held messages either arrive late or are lost because all connections are
+  /// reset first.
   private Fault.Ending healing() {
     boolean isLost = random.nextBoolean();
     return () -> {

@@ -18,17 +18,16 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
-/// Records the requests of all clients of a run with their outcomes, as far as the clients know
-/// them. Safe for any thread.
+/// Records every client request in a run and its outcome as seen by the client. Thread-safe.
 final class Recorder {
   private final Queue<Operation> operations = new ConcurrentLinkedQueue<>();
   private final Queue<Long> writesNanos = new ConcurrentLinkedQueue<>();
   private final LongAdder writes = new LongAdder();
   private final Map<String, LongAdder> counts = new ConcurrentSkipListMap<>();
 
-  /// Makes a call and adds it to the history. Returns the answer, if there is one.
+  /// Makes a call and records it in the history. Returns the response, if any.
   ///
-  /// @param done converts the answer to an outcome
+  /// @param done converts the response to an outcome
   <A> Optional<A> call(
       String client, Request request, Supplier<CompletableFuture<A>> call, Function<A, Done> done) {
     long invokedNanos = System.nanoTime();
@@ -51,7 +50,7 @@ final class Recorder {
     }
   }
 
-  /// Makes a call that does not change a key itself, and only counts its outcome.
+  /// Makes a call that does not directly modify a key, and only counts its outcome.
   <A> Optional<A> callAside(String kind, Supplier<CompletableFuture<A>> call) {
     try {
       A answer = call.get().join();
@@ -78,8 +77,8 @@ final class Recorder {
     throw failure;
   }
 
-  /// If a write took effect but its answer was lost, its revision is not known. So its outcome
-  /// counts as unknown, too.
+  /// A write that was applied but whose response was lost has no known revision, so its outcome
+  /// also counts as unknown.
   private static Outcome recorded(ClientException.Outcome outcome) {
     return switch (outcome) {
       case NOT_DONE -> new Outcome.Rejected();
@@ -110,17 +109,17 @@ final class Recorder {
     return List.copyOf(operations);
   }
 
-  /// How many writes have been acknowledged so far.
+  /// Returns the number of writes acknowledged so far.
   long writes() {
     return writes.sum();
   }
 
-  /// The times at which writes were acknowledged, in order.
+  /// Returns the times at which writes were acknowledged, in order.
   List<Long> writesNanos() {
     return writesNanos.stream().sorted().toList();
   }
 
-  /// How many calls of each kind had each outcome. The names have the form `kind outcome`.
+  /// Returns the call counts, keyed by `kind outcome`.
   Map<String, Long> counts() {
     Map<String, Long> numbers = new TreeMap<>();
     counts.forEach((name, count) -> numbers.put(name, count.sum()));

@@ -12,11 +12,11 @@ import java.util.stream.Collectors;
 
 /// The results of a run.
 ///
-/// @param directory contains the output of the members
+/// @param directory contains the members' output
 /// @param calls the number of calls by kind and outcome
-/// @param available the kinds of faults that were possible
-/// @param lost the data that power failures have destroyed
-/// @param ledTerms the number of terms in which a leader was seen
+/// @param available the kinds of faults that were supported
+/// @param lost the data lost to power failures
+/// @param ledTerms the number of terms in which a leader was observed
 record Report(
     Settings settings,
     Path directory,
@@ -37,7 +37,7 @@ record Report(
     violations = List.copyOf(violations);
   }
 
-  /// The number of acknowledged writes of keys.
+  /// Returns the number of acknowledged key writes.
   long acknowledgedWrites() {
     return done("put") + done("txn") + done("cas") + done("delete");
   }
@@ -50,7 +50,7 @@ record Report(
     return faults.values().stream().mapToInt(Integer::intValue).sum();
   }
 
-  /// A summary for people.
+  /// Returns a human-readable summary.
   String text() {
     return """
         %s%s, %d members, seed 0x%x, %d s

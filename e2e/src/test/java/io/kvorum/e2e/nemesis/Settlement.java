@@ -27,8 +27,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 
-/// Checks what must become true when all faults have ended and nobody writes any more: every member
-/// becomes healthy, all leases end, and all members have the same state and the same history.
+/// Checks that the cluster converges once all faults are healed and writes have stopped: every
+/// member becomes healthy, all leases expire, and all members have the same state and history.
 final class Settlement {
   private static final Duration LIMIT = Duration.ofSeconds(60);
   private static final Duration CALL_LIMIT = Duration.ofSeconds(10);
@@ -47,7 +47,7 @@ final class Settlement {
     this.load = load;
   }
 
-  /// Waits until all of this is true. What does not become true in time is a violation.
+  /// Waits for convergence. Any condition not met in time is a violation.
   void await() throws InterruptedException {
     if (!areHealthy()) {
       return;
@@ -103,11 +103,11 @@ final class Settlement {
     try {
       return client.kv().get(Get.prefix(LeaseHolder.PREFIX).countOnly()).join().getCount();
     } catch (CompletionException _) {
-      return Long.MAX_VALUE; // unknown, so the caller asks again
+      return Long.MAX_VALUE; // unknown, so the caller retries
     }
   }
 
-  /// Waits until all members have the same revision, and the same hash at it.
+  /// Waits until all members have the same revision and hash.
   private boolean awaitEquality() throws InterruptedException {
     List<ManagedChannel> members = access.channels();
     long deadlineNanos = System.nanoTime() + LIMIT.toNanos();
@@ -130,7 +130,7 @@ final class Settlement {
     return false;
   }
 
-  /// The hash with its revisions, without the fields that differ between members.
+  /// Returns the hash and its revisions, without member-specific fields.
   private static Optional<HashKVResponse> hash(ManagedChannel member) {
     try {
       HashKVResponse hash =
@@ -145,7 +145,7 @@ final class Settlement {
     }
   }
 
-  /// Checks that a member shows the final state, and all of the history that is not compacted.
+  /// Checks that a member has the final state and all uncompacted history.
   private void compare(ClusterMember member, CommittedHistory committed) {
     try (Client client = access.client(List.of(member.endpoint()), CALL_LIMIT)) {
       String name = "final " + member.name();
@@ -162,7 +162,7 @@ final class Settlement {
     }
   }
 
-  /// The revision at which all members were equal.
+  /// Returns the revision at which the members converged.
   long revision() {
     return revision;
   }
@@ -171,7 +171,7 @@ final class Settlement {
     return violations;
   }
 
-  /// Receives the history of a member up to its end.
+  /// Collects a member's full history.
   private final class Told implements WatchListener {
     final CompletableFuture<Boolean> whole = new CompletableFuture<>();
     final WatchRecord record;

@@ -3,7 +3,7 @@ package io.kvorum.e2e.nemesis;
 import java.time.Duration;
 import java.util.List;
 
-/// For how long no write was acknowledged.
+/// The time during which no write was acknowledged.
 ///
 /// @param total the sum of all gaps of at least one second
 record Unavailability(Duration total, Duration longest) {

@@ -17,8 +17,8 @@ import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 
-/// Creates watchers that begin at past revisions, and closes some of them again. The others remain
-/// until the end of the run.
+/// Creates watchers at past revisions and closes some of them. The rest stay open until the end of
+/// the run.
 final class WatchCrowd implements AutoCloseable {
   private static final int AT_A_TIME = 6;
   private static final int LONGEST_PAUSE_MILLIS = 1_500;
@@ -26,8 +26,7 @@ final class WatchCrowd implements AutoCloseable {
 
   private record Place(String prefix, String end) {}
 
-  /// The watched ranges: all keys of the callers, a few of them, a single one, and the keys of
-  /// leases.
+  /// The watched ranges: all worker keys, a few of them, a single one, and the leased keys.
   private static final List<Place> PLACES =
       List.of(
           new Place("k/", "k0"),
@@ -70,7 +69,7 @@ final class WatchCrowd implements AutoCloseable {
     }
   }
 
-  /// Asks only Kvorum for progress. etcd 3.4 may report progress beyond events that it has not sent
+  /// Requests progress from Kvorum only. etcd 3.4 can report progress past events it has not sent
   /// yet: https://github.com/etcd-io/etcd/issues/15220.
   private void requestProgress() {
     switch (kind) {
@@ -79,8 +78,7 @@ final class WatchCrowd implements AutoCloseable {
     }
   }
 
-  /// Waits until the remaining watchers have received everything up to `revision`. Gives up after
-  /// `limitNanos`.
+  /// Waits up to `limitNanos` for the open watchers to receive everything up to `revision`.
   void awaitRevision(long revision, long limitNanos) throws InterruptedException {
     long deadlineNanos = System.nanoTime() + limitNanos;
     for (Seen seen : present) {
@@ -90,8 +88,7 @@ final class WatchCrowd implements AutoCloseable {
     }
   }
 
-  /// Returns everything that the watchers should not have received, or have missed. May be called
-  /// only after the run has ended.
+  /// Returns the unexpected and missed events of all watchers. Call only after the run.
   List<String> violations(CommittedHistory committed, long lastRevision) {
     List<String> violations = new ArrayList<>();
     for (Seen seen : all) {
@@ -110,7 +107,7 @@ final class WatchCrowd implements AutoCloseable {
     present.forEach(seen -> seen.watcher.close());
   }
 
-  /// One watcher with the events that it received.
+  /// A watcher and the events it received.
   private final class Seen implements WatchListener {
     final Place place = PLACES.get(random.nextInt(PLACES.size()));
     final WatchRecord record;
@@ -129,8 +126,8 @@ final class WatchCrowd implements AutoCloseable {
               .watch(WatchSpec.prefix(place.prefix()).from(start), this);
     }
 
-    /// Whether the watcher has received everything up to `revision`. If its keys did not change, it
-    /// may have received nothing, so this asks the archive for their last change.
+    /// Returns whether the watcher has received everything up to `revision`. It receives nothing if
+    /// its keys did not change, so this looks up their last change in the archive.
     boolean hasSeen(long revision) {
       return isCompacted
           || toldRevision >= archive.lastRevision(place.prefix(), place.end(), revision);

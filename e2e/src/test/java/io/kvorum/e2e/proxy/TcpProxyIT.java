@@ -18,7 +18,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/// Tests the proxy with a server that sends back what it receives.
+/// Tests the proxy against an echo server.
 class TcpProxyIT {
   private static final int SOON_MILLIS = 200;
   private static final int LATE_MILLIS = 20_000;

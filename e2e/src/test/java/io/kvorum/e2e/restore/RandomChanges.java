@@ -33,14 +33,14 @@ final class RandomChanges {
   private final SplittableRandom random;
   private final Channel channel;
   private long compacted = -1;
-  private int firstLease = 1; // those before it are revoked
+  private int firstLease = 1; // earlier leases are revoked
 
   RandomChanges(Channel channel, long seed) {
     this.channel = channel;
     this.random = new SplittableRandom(seed);
   }
 
-  /// The newest compacted revision.
+  /// Returns the latest compacted revision.
   long compacted() {
     return compacted;
   }
@@ -53,7 +53,7 @@ final class RandomChanges {
     return key(random.nextInt(KEYS));
   }
 
-  /// Makes so many changes, of which a few do not change anything.
+  /// Applies this many changes, a few of which are no-ops.
   void make(int changes) throws Exception {
     addUsers();
     for (int i = 1; i <= LEASES; i++) {
@@ -104,7 +104,7 @@ final class RandomChanges {
     return head;
   }
 
-  /// Operations on different keys, as etcd demands it.
+  /// Returns operations on distinct keys, as etcd requires.
   private Iterable<RequestOp> operations(int depth) {
     int first = random.nextInt(KEYS - 8);
     Deque<RequestOp> operations = new ArrayDeque<>();

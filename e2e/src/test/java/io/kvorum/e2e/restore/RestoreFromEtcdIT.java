@@ -49,10 +49,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Fills an etcd with random changes, restores its backup into three members, and compares the
-/// cluster with the etcd: ranges at all kept revisions, watches, leases and users.
+/// Fills etcd with random changes, restores its backup into three members, and compares the cluster
+/// with etcd: ranges at all retained revisions, watches, leases and users.
 ///
-/// `-Dkvorum.changes` says how many changes there are, `-Dkvorum.requests` how many ranges.
+/// `-Dkvorum.changes` sets the number of changes, and `-Dkvorum.requests` the number of ranges.
 @Timeout(value = 15, unit = TimeUnit.MINUTES)
 @Tag("slow")
 class RestoreFromEtcdIT {
@@ -111,8 +111,8 @@ class RestoreFromEtcdIT {
     }
   }
 
-  /// Kills restores at random moments. What they leave never starts as a member, and the next
-  /// restore removes it.
+  /// Kills restores at random points. The leftovers must never start as a member, and the next
+  /// restore must remove them.
   private void killRestores(Path file, Path directory) throws Exception {
     SplittableRandom random = new SplittableRandom(seed + 2);
     Path data = directory.resolve("killed");
@@ -154,7 +154,7 @@ class RestoreFromEtcdIT {
     return channel;
   }
 
-  /// Restores all members one after the other, and starts them.
+  /// Restores each member in turn and starts them.
   private static List<Channel> restore(Path file, Path directory, List<AutoCloseable> opened)
       throws Exception {
     Cluster cluster = Cluster.builder(directory).size(MEMBERS).stableLeader().build();
@@ -209,7 +209,7 @@ class RestoreFromEtcdIT {
         .getHash();
   }
 
-  /// All events from a revision on, with the pairs before them.
+  /// Returns all events from a revision on, with their previous key-values.
   private static List<Event> events(Channel server, long from) throws Exception {
     long head = range(server, RangeRequest.newBuilder().setKey(ALL)).getHeader().getRevision();
     List<Event> events = new ArrayList<>();

@@ -24,11 +24,11 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// Starts Kvorum on directories that etcdutl or etcd has written (decision 45).
+/// Starts Kvorum on directories written by etcdutl or etcd (decision 45).
 class EtcdImportIT {
   private static final String LOG = "0000000000000000-0000000000000000.wal";
 
-  /// The id of the member that etcdutl creates by default.
+  /// The ID of etcdutl's default member.
   private static final long DEFAULT_MEMBER = 0x8e9e05c52164694dL;
 
   @TempDir private static Path source;

@@ -11,10 +11,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// A follower was down for a while, in a cluster whose members keep a long log.
+/// Tests catch-up after follower downtime in a cluster that retains a long log.
 @Tag("slow")
 class LongLogIT {
-  /// Together these writes are more than the 16 MiB of the log that members keep in memory.
+  /// These writes add up to more than the 16 MiB of log that members cache in memory.
   private static final int WRITES = 250;
 
   private static final int VALUE_BYTES = 100_000;

@@ -39,7 +39,7 @@ import java.util.Locale;
 import java.util.SplittableRandom;
 
 /// Writes a random history to a server, with leases, deletes, compactions, users and roles, and
-/// asks random questions about it. Both follow from the seed.
+/// runs random queries against it. Both are derived from the seed.
 final class RandomHistory implements AutoCloseable {
   static final String ROOT = "root";
   static final String PASSWORD = "secret";
@@ -71,7 +71,7 @@ final class RandomHistory implements AutoCloseable {
     this.users = AuthGrpc.newBlockingStub(channel);
   }
 
-  /// A request, whose answer must be the same everywhere.
+  /// A request whose response must be the same on every server.
   sealed interface Question {
     record Range(RangeRequest request) implements Question {}
 
@@ -88,7 +88,7 @@ final class RandomHistory implements AutoCloseable {
     return head;
   }
 
-  /// Makes at least this many changes, and then switches access control on.
+  /// Applies at least this many changes, then enables auth.
   void write(int changes) {
     for (int lease = 1; lease <= LEASES; lease++) {
       grant(lease);
@@ -123,7 +123,7 @@ final class RandomHistory implements AutoCloseable {
         leases.leaseGrant(LeaseGrantRequest.newBuilder().setID(lease).setTTL(TTL_SECONDS).build());
   }
 
-  /// Several changes in one revision, each of another key.
+  /// Returns several changes to distinct keys in one revision.
   private TxnRequest txn(int count) {
     TxnRequest.Builder txn = TxnRequest.newBuilder();
     int first = random.nextInt(KEYS);
@@ -182,7 +182,7 @@ final class RandomHistory implements AutoCloseable {
             AuthUserGrantRoleRequest.newBuilder().setUser(name).setRole(role).build());
   }
 
-  /// Makes all later requests as the user `root`.
+  /// Sends all later requests as `root`.
   void logIn() {
     String token =
         users
@@ -216,7 +216,7 @@ final class RandomHistory implements AutoCloseable {
     };
   }
 
-  /// A range at any revision that is kept, or at one that is just not.
+  /// Returns a range at a retained revision or just outside the retained ones.
   private RangeRequest range(SplittableRandom dice) {
     int first = dice.nextInt(KEYS);
     RangeRequest.Builder range =
@@ -231,7 +231,7 @@ final class RandomHistory implements AutoCloseable {
     return range.build();
   }
 
-  /// The answer of the server, without what concerns only itself.
+  /// Returns the server's response without server-specific fields.
   String answer(Question question) {
     try {
       return text(
@@ -252,7 +252,7 @@ final class RandomHistory implements AutoCloseable {
     }
   }
 
-  /// etcd lists the keys of a lease in any order.
+  /// etcd lists a lease's keys in arbitrary order.
   private static Message.Builder sorted(LeaseTimeToLiveResponse answer) {
     List<ByteString> attached = new ArrayList<>(answer.getKeysList());
     attached.sort(ByteString.unsignedLexicographicalComparator());

@@ -26,10 +26,10 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Moves the data of a Kvorum to an etcd, with the tools of etcd alone, and to another Kvorum, and
-/// compares the three.
+/// Migrates Kvorum's data to etcd, using only etcd's tools, and to another Kvorum, and compares all
+/// three.
 ///
-/// `-Dkvorum.changes` sets the number of changes, and `-Dkvorum.seed` repeats a run.
+/// `-Dkvorum.changes` sets the number of changes, and `-Dkvorum.seed` reproduces a run.
 class SnapshotFilesIT {
   private static final int CHANGES = Integer.getInteger("kvorum.changes", 2_000);
   private static final int REQUESTS = Integer.getInteger("kvorum.requests", 1_000);
@@ -99,7 +99,7 @@ class SnapshotFilesIT {
     assertThat(run(restore)).contains("at revision 2", "watchers", "--bump-revision");
   }
 
-  /// Runs one of etcd's programs, and returns its output.
+  /// Runs an etcd tool and returns its output.
   private String run(String program, Object... arguments) throws IOException, InterruptedException {
     List<String> command = new ArrayList<>();
     command.add(EtcdBinaries.find(program).orElseThrow().toString());

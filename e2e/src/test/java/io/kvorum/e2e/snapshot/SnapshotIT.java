@@ -31,13 +31,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/// A follower was away for so long that the leader no longer has the entries it misses.
+/// Tests a follower that was down so long that the leader no longer has the entries it needs.
 @Timeout(1200)
 class SnapshotIT {
   private static final String INSTALLED = "installed snapshot";
   private static final int WRITES = 200;
 
-  /// More entries than a leader sends to a member that does not answer.
+  /// More entries than a leader sends to an unresponsive member.
   private static final int MANY_WRITES = 1_200;
 
   @TempDir private static Path directory;
@@ -130,7 +130,7 @@ class SnapshotIT {
     assertConverges(cluster, last);
   }
 
-  /// Reads from this member until it shows revision `last`. Its revision must never fall.
+  /// Reads from this member until it reaches revision `last`. Its revision must never decrease.
   private long readUntil(long last) {
     long reads = 0;
     long seen = 0;
@@ -237,7 +237,7 @@ class SnapshotIT {
   private static WatchResponse take(BlockingQueue<WatchResponse> responses)
       throws InterruptedException {
     WatchResponse response = responses.poll(60, TimeUnit.SECONDS);
-    assertThat(response).as("nothing came").isNotNull();
+    assertThat(response).as("watch response").isNotNull();
     return response;
   }
 }

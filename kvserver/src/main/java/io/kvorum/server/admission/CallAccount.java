@@ -5,14 +5,14 @@ import io.grpc.Context;
 import java.util.Optional;
 import java.util.function.Supplier;
 
-/// The heap that one gRPC call or HTTP request holds, charged to its connection.
+/// Tracks the heap used by one gRPC call or HTTP request and charges it to the connection.
 ///
-/// The charge lasts until the call has ended and nothing [retains][#retain] it. A client therefore
-/// gets nothing back by cancelling a call whose request still sits in a queue.
+/// The charge is held until the call has finished and is no longer [retained][#retain], so a client
+/// cannot reclaim budget by canceling a call whose request is still queued.
 ///
 /// Thread-safe.
 public final class CallAccount {
-  /// The account of the call that the current thread works for.
+  /// The context key for the current call's account.
   public static final Context.Key<CallAccount> KEY = Context.key("kvorum-call-account");
 
   private final ConnectionAccount connection;
@@ -30,8 +30,8 @@ public final class CallAccount {
     this.client = connection.client();
   }
 
-  /// Returns the account of the current call. Work that does not come from the network gets an
-  /// account without limits.
+  /// Returns the current call's account, or an unlimited account for work that did not originate
+  /// from the network.
   public static CallAccount current() {
     CallAccount ofCall = KEY.get();
     return ofCall == null ? ClientBudget.unlimitedConnection().openCall() : ofCall;
@@ -45,16 +45,16 @@ public final class CallAccount {
     return client;
   }
 
-  /// Attributes this call, and its connection from now on, to the user who owns a token.
+  /// Attributes this call, and its connection from now on, to the owner of a token.
   ///
-  /// @param owner verifies the token and returns the user's name, or nothing if it is invalid
+  /// @param owner verifies the token and returns the user name, or empty if the token is invalid
   public void authenticate(String token, Supplier<Optional<String>> owner) {
     connection.authenticate(token, owner);
     client = connection.client();
   }
 
-  /// Charges memory that is about to be allocated. Returns false, and charges nothing, if the
-  /// client is over its share.
+  /// Charges memory that is about to be allocated. Returns false without charging if the client is
+  /// over its share.
   public boolean tryCharge(long bytes) {
     if (!connection.admits(bytes)) {
       return false;
@@ -63,7 +63,7 @@ public final class CallAccount {
     return true;
   }
 
-  /// Charges memory that cannot be refused, or refunds it if `bytes` is negative. This may evict a
+  /// Charges memory unconditionally, or refunds it if `bytes` is negative. This can evict a
   /// connection, including this one.
   public void charge(long bytes) {
     if (bytes == 0) {
@@ -78,7 +78,7 @@ public final class CallAccount {
     connection.chargeHeap(bytes);
   }
 
-  /// Keeps the charge in place until the matching [#release].
+  /// Holds the charge until the matching [#release].
   public synchronized void retain() {
     references++;
   }
@@ -95,12 +95,12 @@ public final class CallAccount {
     connection.chargeHeap(-refundBytes);
   }
 
-  /// Whether the client no longer waits for a response.
+  /// Returns whether the client has stopped waiting for a response.
   public boolean hasEnded() {
     return hasEnded;
   }
 
-  /// Ends the call. Called by the event loop of the connection; further calls do nothing.
+  /// Marks the call as finished. Called on the connection's event loop; idempotent.
   public void end() {
     if (!hasEnded) {
       hasEnded = true;

@@ -14,7 +14,7 @@ import java.util.function.ToLongFunction;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// The memory and the connection slots that all clients of a member share (decision 38).
+/// The memory and connection slots shared by all clients of a member (decision 38).
 ///
 /// ```
 /// 0 ──────────────── soft limit (3/4) ──────────────── limit
@@ -22,26 +22,26 @@ import org.slf4j.LoggerFactory;
 ///                          │  requests are rejected       │  connection is closed
 /// ```
 ///
-/// The heaviest client is the tenant that holds the most. Anonymous tenants never displace
-/// authenticated ones, and they pay first unless they hold only a small reserve, which keeps health
-/// checks and `Authenticate` working. Connection slots follow the same rule.
+/// The heaviest client is the tenant with the highest usage. Anonymous tenants never displace
+/// authenticated ones and are shed first, except for a small reserve that keeps health checks and
+/// `Authenticate` working. The same policy applies to connection slots.
 ///
-/// Thread-safe. Charges take no shared lock while the budget has room. The lock may be held while
-/// an account is locked, but never the other way around.
+/// Thread-safe. Charging takes no shared lock while the budget has room. Lock order: the budget's
+/// lock before an account's, never the reverse.
 public final class ClientBudget {
   private static final Logger log = LoggerFactory.getLogger(ClientBudget.class);
 
-  /// A connection that holds no more than this is never rejected, so that ordinary small requests
-  /// get through even if they share a tenant with an attacker.
+  /// Connections at or below this usage are never rejected, so that ordinary small requests get
+  /// through even if they share a tenant with an attacker.
   private static final long MIN_SHARE_BYTES = 256 << 10;
 
-  /// Anonymous clients keep one part in this many of the memory and of the slots.
+  /// 1/n of the memory and of the connection slots is reserved for anonymous clients.
   private static final int ANONYMOUS_RESERVE_DIVISOR = 8;
 
   private final long limitBytes;
   private final int maxConnections;
   private final AtomicLong usedBytes = new AtomicLong();
-  private final AtomicLong closingBytes = new AtomicLong(); // the part that is about to be freed
+  private final AtomicLong closingBytes = new AtomicLong(); // about to be freed
   private final AtomicLong rejections = new AtomicLong();
   private final AtomicLong evictions = new AtomicLong();
   private final Object lock = new Object();
@@ -58,7 +58,7 @@ public final class ClientBudget {
     int authenticated;
   }
 
-  /// What one tenant holds. `bytes` includes closed connections whose work is still queued.
+  /// One tenant's usage. `bytes` includes closed connections that still have queued work.
   static final class Share {
     private final boolean isAnonymous;
     private final AtomicLong bytes = new AtomicLong();
@@ -86,12 +86,12 @@ public final class ClientBudget {
     return new ClientBudget(Long.MAX_VALUE / 2, Integer.MAX_VALUE).open("", () -> {});
   }
 
-  /// Opens the account of a new connection. If all slots are taken, an anonymous connection is
-  /// evicted; the new one only if there is no other.
+  /// Opens an account for a new connection. If all slots are taken, an anonymous connection is
+  /// evicted, the new one only as a last resort.
   ///
   /// @param address the client's IP address
-  /// @param disconnect closes the connection when it is evicted. It may be called on any thread and
-  ///   in the middle of an allocation, so it must only schedule the close
+  /// @param disconnect closes the connection on eviction. It can be called on any thread in the
+  ///   middle of an allocation, so it must only schedule the close
   public ConnectionAccount open(String address, Runnable disconnect) {
     Tenant tenant = new Tenant.Anonymous(address);
     ConnectionAccount account;
@@ -153,7 +153,7 @@ public final class ClientBudget {
     slots.authenticated -= share.isAnonymous ? 0 : 1;
   }
 
-  /// Anonymous and authenticated connections only displace their own kind.
+  /// Anonymous and authenticated connections only evict connections of the same kind.
   @GuardedBy("lock")
   private Eviction freeSlotFor(ConnectionAccount newcomer) {
     Share own = newcomer.share();
@@ -175,8 +175,8 @@ public final class ClientBudget {
     }
   }
 
-  /// A client is over its share if it would hold at least half as much as the heaviest one. The
-  /// margin stops equally greedy clients from taking turns at being second.
+  /// A client is over its share if it would use at least half as much as the heaviest one. The
+  /// margin keeps equally greedy clients from evading rejection by alternating in second place.
   boolean admits(ConnectionAccount account, long bytes) {
     if (usedBytes.get() + bytes <= softLimitBytes()) {
       return true;
@@ -204,7 +204,7 @@ public final class ClientBudget {
     }
   }
 
-  /// Evicts connections until the others fit. Called after `cause` has been charged.
+  /// Evicts connections until usage is within the limit. Called after `cause` has been charged.
   void reclaim(ConnectionAccount cause) {
     if (usedBytes.get() <= limitBytes || cause.isClosed()) {
       return;
@@ -229,13 +229,14 @@ public final class ClientBudget {
     evicted.forEach(Eviction::carryOut);
   }
 
-  /// An evicted connection frees its memory a little later. Allocations must not outrun that, so
-  /// beyond this point nothing large is admitted, and heavy tenants are evicted as they allocate.
+  /// An evicted connection frees its memory asynchronously. To keep allocations from outrunning
+  /// that, nothing large is admitted past this threshold, and heavy tenants are evicted as they
+  /// allocate.
   private boolean isOverdrawn() {
     return usedBytes.get() > limitBytes + limitBytes / 4;
   }
 
-  /// Returns the tenant that has to give way when `claimant` needs memory.
+  /// Returns the tenant to reclaim memory from on behalf of `claimant`.
   @GuardedBy("lock")
   private Share payer(Share claimant, ToLongFunction<Share> bytes) {
     return heaviest(anonymousPay(claimant, bytes), bytes).orElse(claimant);
@@ -246,8 +247,8 @@ public final class ClientBudget {
     return claimant.isAnonymous || anonymousExceedReserve(bytes);
   }
 
-  /// The reserve comes on top of the limit if users have filled that. They then pay for it with
-  /// their own next allocation.
+  /// If authenticated users have exhausted the limit, the anonymous reserve is granted on top of it
+  /// and reclaimed from them on their next allocation.
   @GuardedBy("lock")
   private boolean isWithinReserve(Share claimant) {
     return claimant.isAnonymous && !anonymousExceedReserve(share -> share.bytes.get());
@@ -273,7 +274,7 @@ public final class ClientBudget {
     return new Eviction(victim, victim.chargedBytes(), reason);
   }
 
-  /// The part of an eviction that must not happen under the lock.
+  /// An eviction whose side effects must run outside the lock.
   private record Eviction(ConnectionAccount victim, long bytes, String reason) {
     void carryOut() {
       victim.disconnect();
@@ -297,12 +298,12 @@ public final class ClientBudget {
     return usedBytes.get();
   }
 
-  /// How often a client was denied memory because it was over its share.
+  /// Returns how many times a client was denied memory for exceeding its share.
   public long rejectionCount() {
     return rejections.get();
   }
 
-  /// How many connections were closed to make room for others.
+  /// Returns the number of connections evicted to make room for others.
   public long evictionCount() {
     return evictions.get();
   }

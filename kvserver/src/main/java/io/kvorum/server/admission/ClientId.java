@@ -1,5 +1,5 @@
 package io.kvorum.server.admission;
 
-/// The party on whose behalf work is done. Tenants share a resource equally, and so do the
-/// connections within a tenant.
+/// Identifies the client that work is attributed to. Resources are shared equally among tenants,
+/// and then among the connections of each tenant.
 public record ClientId(Tenant tenant, long connectionId) {}

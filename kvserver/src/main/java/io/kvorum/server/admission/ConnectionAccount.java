@@ -5,14 +5,14 @@ import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 
-/// The memory that one connection holds: its network buffers, and the heap of its calls.
+/// Tracks the memory used by one connection: its network buffers and the heap of its calls.
 ///
 /// ```
 /// charge = heap + max(0, buffers - prepaid)
 /// ```
 ///
-/// Large responses reserve their buffers from a budget of their own, where they can wait instead of
-/// being rejected. That reservation is *prepaid* here, so that the bytes are not counted twice.
+/// Large responses reserve their buffers from a separate budget, where they can wait instead of
+/// being rejected. That reservation is recorded here as *prepaid* to avoid double counting.
 ///
 /// Thread-safe.
 public final class ConnectionAccount {
@@ -54,7 +54,7 @@ public final class ConnectionAccount {
     return client;
   }
 
-  /// Opens the account of a call. The caller must [end][CallAccount#end] it.
+  /// Opens an account for a call. The caller must [finish][CallAccount#end] it.
   public CallAccount openCall() {
     hasCalled = true;
     openCalls.incrementAndGet();
@@ -65,15 +65,15 @@ public final class ConnectionAccount {
     openCalls.decrementAndGet();
   }
 
-  /// Moves this connection, with all that it holds, to the share of a user or a certificate.
+  /// Moves this connection and its usage to the share of a user or certificate name.
   public void authenticate(String name) {
     if (!(client.tenant() instanceof Tenant.Authenticated(String known) && known.equals(name))) {
       budget.move(this, new Tenant.Authenticated(name));
     }
   }
 
-  /// Like [#authenticate(String)], for a token. Verifying a token can be expensive, so `owner` is
-  /// not called again for the one that the connection used last.
+  /// Like [#authenticate(String)], but for a token. Verification can be expensive, so `owner` is
+  /// skipped for the connection's most recent token.
   void authenticate(String token, Supplier<Optional<String>> owner) {
     if (!token.equals(lastToken)) {
       owner
@@ -86,22 +86,24 @@ public final class ConnectionAccount {
     }
   }
 
-  /// Whether the client may have `bytes` more. If not, its request should be rejected or wait.
+  /// Returns whether the client can allocate another `bytes`. If not, the request should be
+  /// rejected or delayed.
   public boolean admits(long bytes) {
     return !isClosed && budget.admits(this, bytes);
   }
 
-  /// Whether a request of this size can be admitted at all, when the member is otherwise idle.
+  /// Returns whether a request of this size could be admitted on an otherwise idle member.
   public boolean couldAdmit(long bytes) {
     return bytes <= budget.softLimitBytes();
   }
 
-  /// Whether the budget is so full that memory should only be taken if it cannot wait.
+  /// Returns whether usage exceeds the soft limit, in which case deferrable allocations should
+  /// wait.
   public boolean isUnderPressure() {
     return budget.usedBytes() > budget.softLimitBytes();
   }
 
-  /// Charges heap that cannot be refused, or refunds it. This may evict a connection.
+  /// Charges heap unconditionally, or refunds it. This can evict a connection.
   public void chargeHeap(long bytes) {
     synchronized (this) {
       long before = usage.chargedBytes();
@@ -111,7 +113,7 @@ public final class ConnectionAccount {
     reclaimAfter(bytes);
   }
 
-  /// Charges a network buffer, or refunds it. This may evict a connection.
+  /// Charges or refunds a network buffer. This can evict a connection.
   public void chargeBuffer(long bytes) {
     synchronized (this) {
       long before = usage.chargedBytes();
@@ -122,7 +124,7 @@ public final class ConnectionAccount {
     reclaimAfter(bytes);
   }
 
-  /// Records buffers that another budget pays for, or the end of that if `bytes` is negative.
+  /// Records buffers charged to another budget, or releases them if `bytes` is negative.
   public synchronized void prepay(long bytes) {
     long before = usage.chargedBytes();
     usage.prepaidBytes += bytes;
@@ -147,12 +149,13 @@ public final class ConnectionAccount {
     return usage.chargedBytes();
   }
 
-  /// The size of the network buffers that are in use, prepaid or not.
+  /// Returns the size of the network buffers in use, including prepaid ones.
   public synchronized long bufferBytes() {
     return usage.bufferBytes;
   }
 
-  /// The total size of the buffers that have been freed. It grows while the client reads.
+  /// Returns the cumulative size of freed buffers, which increases as long as the client is
+  /// reading.
   public synchronized long freedBufferBytes() {
     return usage.freedBufferBytes;
   }
@@ -161,7 +164,7 @@ public final class ConnectionAccount {
     return usage.prepaidBytes > 0;
   }
 
-  /// The number of this connection's tasks that wait or run in any [FairExecutor].
+  /// Returns the number of this connection's tasks queued or running in any [FairExecutor].
   public int pendingTasks() {
     return tasks.get();
   }
@@ -174,12 +177,13 @@ public final class ConnectionAccount {
     tasks.decrementAndGet();
   }
 
-  /// Whether the connection has been closed or evicted. Nothing should be allocated for it then.
+  /// Returns whether the connection has been closed or evicted, in which case nothing more should
+  /// be allocated for it.
   public boolean isClosed() {
     return isClosed;
   }
 
-  /// Gives up the connection's slot. Its memory stays charged until it is freed.
+  /// Releases the connection's slot. Its memory stays charged until it is freed.
   public void close() {
     budget.close(this);
   }
@@ -205,8 +209,8 @@ public final class ConnectionAccount {
     disconnect.run();
   }
 
-  /// Orders connections by what their client would lose, least first: those that never made a call,
-  /// then idle ones, the oldest first, and then busy ones, the newest first.
+  /// The eviction order, lowest first: connections that never made a call, then idle ones (oldest
+  /// first), then busy ones (newest first).
   long value() {
     long id = client.connectionId();
     if (openCalls.get() > 0) {

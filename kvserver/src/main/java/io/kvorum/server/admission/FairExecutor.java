@@ -6,10 +6,10 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.function.LongSupplier;
 
-/// Shares a thread pool among clients by the time that their tasks take.
+/// Shares a thread pool fairly among clients, based on the running time of their tasks.
 ///
-/// A waiting task keeps its call's memory charged, so the [ClientBudget] bounds the queue. A task
-/// whose caller has given up still runs, and should return at once.
+/// A queued task keeps its call's memory charged, so the [ClientBudget] bounds the queue. The task
+/// of a canceled call still runs and should return immediately.
 ///
 /// Thread-safe.
 public final class FairExecutor implements Executor {
@@ -22,7 +22,7 @@ public final class FairExecutor implements Executor {
 
   private record Task(CallAccount call, Runnable body) {}
 
-  /// @param threads a pool with a fixed number of threads; its owner shuts it down
+  /// @param threads a fixed-size pool; the caller is responsible for shutting it down
   public FairExecutor(ExecutorService threads, LongSupplier nanoClock) {
     this.threads = threads;
     this.nanoClock = nanoClock;

@@ -5,11 +5,11 @@ import java.time.Duration;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/// Limits the total cost of the operations in flight, and admits waiting ones fairly.
+/// Limits the total cost of in-flight operations and admits queued ones fairly.
 ///
-/// It sits in front of a FIFO pipeline such as the Raft log. The pipeline then stays short, and a
-/// client's backlog waits here, where other clients can overtake it. A waiting operation keeps its
-/// call's memory charged, so the [ClientBudget] bounds the queue.
+/// It sits in front of a FIFO pipeline such as the Raft log. This keeps the pipeline short: a
+/// client's backlog queues here instead, where other clients can overtake it. A queued operation
+/// keeps its call's memory charged, so the [ClientBudget] bounds the queue.
 ///
 /// Thread-safe. Operations are started without the lock held.
 public final class FairLimiter {
@@ -26,26 +26,26 @@ public final class FairLimiter {
 
   /// An operation that needs capacity. Exactly one of its methods is called, on any thread.
   public interface Operation {
-    /// Starts the operation. It must call [FairLimiter#release] when it ends, but not from within
-    /// this method.
+    /// Starts the operation, which must call [FairLimiter#release] on completion, but not from
+    /// within this method.
     void start();
 
-    /// The operation has waited too long, or its call has ended.
+    /// Called if the operation timed out in the queue or its call has already finished.
     void reject();
   }
 
   private record Waiter(CallAccount call, long cost, Operation operation, long sinceNanos) {}
 
-  /// @param capacity operations are admitted while those in flight cost less than this, so even the
-  ///   most expensive one gets its turn
-  /// @param maxWait an operation that has waited this long when its turn comes is rejected
+  /// @param capacity operations are admitted while the in-flight cost is below this, so even the
+  ///   most expensive one eventually runs
+  /// @param maxWait an operation that has waited this long by the time it is dequeued is rejected
   public FairLimiter(long capacity, Duration maxWait, LongSupplier nanoClock) {
     this.capacity = capacity;
     this.maxWaitNanos = maxWait.toNanos();
     this.nanoClock = nanoClock;
   }
 
-  /// Starts an operation on behalf of `call`, at once if there is capacity.
+  /// Starts an operation on behalf of `call`, immediately if there is capacity.
   public void submit(CallAccount call, long cost, Operation operation) {
     synchronized (lock) {
       if (inFlight >= capacity || !queue.isEmpty()) {
@@ -58,7 +58,7 @@ public final class FairLimiter {
     operation.start();
   }
 
-  /// Returns the capacity of an operation that has ended, and starts those that now fit.
+  /// Releases the capacity of a completed operation and starts queued ones that now fit.
   public void release(long cost) {
     for (Turn turn = nextTurn(cost); turn != null; turn = nextTurn(0)) {
       if (turn.isAdmitted()) {

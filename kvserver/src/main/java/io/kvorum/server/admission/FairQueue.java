@@ -11,14 +11,14 @@ import java.util.SequencedSet;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/// A queue that serves the tenant that has received the least service so far, and within it the
-/// connection that has received the least. The items of one connection stay in order.
+/// A queue that serves the least-served tenant first, and within a tenant the least-served
+/// connection. Each connection's items stay in FIFO order.
 ///
-/// This is hierarchical start-time fair queuing (Goyal, Vin and Cheng, SIGCOMM 1996). The cost of
-/// an item is reported after it has been served, so it can be measured rather than estimated. A
-/// client that starts to send begins at the current virtual time: it earns no credit by being idle,
-/// and does not wait behind the backlog of others. Past service is forgotten whenever the queue
-/// falls idle.
+/// This is hierarchical start-time fair queuing (Goyal, Vin and Cheng, SIGCOMM 1996). An item's
+/// cost is reported after it has been served, so it can be measured rather than estimated. A newly
+/// active client starts at the current virtual time: it earns no credit for being idle and does not
+/// wait behind other clients' backlogs. The service history is reset whenever the queue becomes
+/// idle.
 ///
 /// Not thread-safe.
 public final class FairQueue<T> {
@@ -29,7 +29,7 @@ public final class FairQueue<T> {
   private final Flow root = new Flow(null, "");
   private long lastSequence;
 
-  /// An item's place in the queue.
+  /// A handle to a queued item.
   public final class Entry {
     private final Flow connection;
     private final T item;
@@ -44,7 +44,7 @@ public final class FairQueue<T> {
     }
   }
 
-  /// Appends an item to those of its client.
+  /// Appends an item to its client's queue.
   public Entry add(ClientId client, T item) {
     Flow connection = root.activate(client.tenant()).activate(client.connectionId());
     Entry entry = new Entry(connection, item);
@@ -53,7 +53,7 @@ public final class FairQueue<T> {
     return entry;
   }
 
-  /// The number of items that are waiting.
+  /// Returns the number of queued items.
   public int size() {
     return root.waiting;
   }
@@ -62,17 +62,17 @@ public final class FairQueue<T> {
     return root.waiting == 0;
   }
 
-  /// Returns the entry that is next in line. The queue must not be empty.
+  /// Returns the next entry without removing it. The queue must not be empty.
   public Entry peek() {
     return root.leastServed().leastServed().entries.getFirst();
   }
 
-  /// Returns the newest entry of the client with the longest backlog. The queue must not be empty.
+  /// Returns the last entry of the client with the longest backlog. The queue must not be empty.
   public Entry lastOfLongestBacklog() {
     return root.longest().longest().entries.getLast();
   }
 
-  /// Removes the entry that is next in line. The caller must [#complete] it.
+  /// Removes and returns the next entry. The caller must [#complete] it.
   public Entry take() {
     Entry next = peek();
     next.connection.entries.remove(next);
@@ -80,14 +80,14 @@ public final class FairQueue<T> {
     return next;
   }
 
-  /// Charges the cost of an entry that was taken, in any unit that all entries share.
+  /// Charges the cost of a dequeued entry. Any unit works as long as all entries use the same one.
   public void complete(Entry entry, long cost) {
     entry.connection.count(0, -1);
     entry.connection.charge(cost);
     resetIfIdle();
   }
 
-  /// Removes an entry without serving it. Returns false if it was no longer waiting.
+  /// Removes an entry without serving it. Returns false if it was no longer queued.
   public boolean remove(Entry entry) {
     if (!entry.connection.entries.remove(entry)) {
       return false;
@@ -112,7 +112,7 @@ public final class FairQueue<T> {
     private final Map<Object, Flow> children = new HashMap<>();
     private final NavigableSet<Flow> byService = new TreeSet<>(BY_SERVICE);
     private final SequencedSet<Entry> entries = new LinkedHashSet<>();
-    private long virtualTime; // the service at which a child starts
+    private long virtualTime; // the initial service of a newly active child
     private long service;
     private long sequence; // breaks ties in favor of the flow that has waited longer
     private int waiting;
@@ -142,8 +142,8 @@ public final class FairQueue<T> {
       byService.add(child);
     }
 
-    /// Idle children are kept until the others have caught up with them. Otherwise a client could
-    /// shed its debt by sending one expensive request at a time.
+    /// Idle children are retained until the others catch up. Otherwise a client could shed its debt
+    /// by sending one expensive request at a time.
     Flow leastServed() {
       Iterator<Flow> ordered = byService.iterator();
       Flow child = ordered.next();

@@ -20,33 +20,32 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 
-/// Limits the memory that the large responses to all clients hold at the same time. Ranges have one
-/// budget, and watches another.
+/// Caps the total memory held by large responses across all clients. Ranges and watches have
+/// separate budgets.
 ///
-/// A response reserves memory for its whole size before its first byte is built, and releases it
-/// when it has been sent or its call has ended. If there is not enough memory, it waits, and
-/// clients take turns by the number of bytes that they were granted. While responses are waiting,
-/// the budget preempts holders that have stopped reading, and those that crowd out other clients.
+/// A response reserves its full size before it is built, and releases the reservation once it is
+/// sent or its call closes. When memory runs out, responses wait in a fair queue weighted by the
+/// bytes granted to each client. While any are waiting, the budget preempts clients that have
+/// stopped reading or are starving others.
 ///
-/// Thread-safe. The methods of a [Holder] are called without the lock, on the thread that caused
-/// the change.
+/// Thread-safe. [Holder] callbacks run outside the lock, on the thread that triggered them.
 public final class ReadBudget {
-  /// How many responses that exceed the whole budget can be streamed at the same time.
+  /// The maximum number of over-budget responses that can be streamed concurrently.
   public static final int MAX_STREAMED = 2;
 
-  /// A connection has stalled if it reads less than [#MIN_PROGRESS_BYTES] in this time.
+  /// A connection is stalled if it reads less than [#MIN_PROGRESS_BYTES] in this period.
   private static final long STALL_NANOS = TimeUnit.SECONDS.toNanos(2);
 
   private static final long MIN_PROGRESS_BYTES = 256 << 10;
 
-  /// A client may pause to allocate or collect while it assembles a huge response. Unless another
-  /// tenant waits, it gets one more second for each of this many bytes.
+  /// A client can pause for allocation or GC while it assembles a huge response. Unless another
+  /// tenant is waiting, the stall timeout grows by one second per this many bytes.
   private static final long BYTES_PER_STALL_SECOND = 16 << 20;
 
-  /// A response that has been held this long is not about to finish.
+  /// A reservation held this long is assumed not to be released soon.
   private static final long SLOW_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  /// How long a client may hold more than its share while another client waits for its first.
+  /// How long a client can exceed its share while another is waiting for its first reservation.
   private static final long CROWDING_NANOS = TimeUnit.SECONDS.toNanos(4);
 
   private final Limits limits;
@@ -62,7 +61,7 @@ public final class ReadBudget {
   @GuardedBy("lock")
   private final FairQueue<Reservation> queue = new FairQueue<>();
 
-  /// The entries of `queue`, the oldest first.
+  /// The entries of `queue`, oldest first.
   @GuardedBy("lock")
   private final Map<Reservation, FairQueue<Reservation>.Entry> waiting = new LinkedHashMap<>();
 
@@ -74,17 +73,18 @@ public final class ReadBudget {
     this.nanoClock = nanoClock;
   }
 
-  /// The limits of the budget.
+  /// Budget limits.
   ///
-  /// @param budgetBytes the network buffers of all large responses together
-  /// @param heapBytes the heap of those that must be built in one piece, such as sorted ranges
-  /// @param maxWaiting how many responses may wait for memory. Beyond that, the client with the
-  ///   most of them loses its newest
-  /// @param maxWait how long a response may wait for memory. This matters only for clients without
-  ///   a deadline of their own, because a cancelled call leaves the queue
-  /// @param holdGrace the time that every response has to be sent, whatever its size
-  /// @param minBytesPerSecond the lowest rate at which a client may read. It gives larger responses
-  ///   more time in addition to `holdGrace`
+  /// @param budgetBytes the total network buffer memory for large responses
+  /// @param heapBytes the total heap for responses that must be fully materialized, such as sorted
+  ///   ranges
+  /// @param maxWaiting the maximum number of queued responses. On overflow, the client with the
+  ///   longest backlog has its most recent one rejected
+  /// @param maxWait the maximum time in the queue. Only relevant to clients without a deadline,
+  ///   because a canceled call is dequeued
+  /// @param holdGrace the base time allowed for sending a response of any size
+  /// @param minBytesPerSecond the minimum client read rate, which determines how much time larger
+  ///   responses get on top of `holdGrace`
   public record Limits(
       long budgetBytes,
       long heapBytes,
@@ -103,15 +103,16 @@ public final class ReadBudget {
       Invariant.check(minBytesPerSecond > 0, "%d bytes per second", minBytesPerSecond);
     }
 
-    /// Returns the usual limits for a budget of this size, with a quarter of the JVM's heap.
+    /// Returns the default limits for a budget of this size, with a heap limit of a quarter of the
+    /// maximum heap.
     public static Limits ofBytes(long budgetBytes) {
       long heapBytes = Runtime.getRuntime().maxMemory() / 4;
       return new Limits(
           budgetBytes, heapBytes, MAX_WAITING, MAX_WAIT, HOLD_GRACE, MIN_BYTES_PER_SECOND);
     }
 
-    /// Returns the limits for watches, which are never refused. Each call has at most one place in
-    /// the queue, and its events stay in the store meanwhile. Larger responses get no extra time.
+    /// Returns the limits for watches, which are never rejected: each call has at most one queue
+    /// entry, and its events stay in the store while it waits. Larger responses get no extra time.
     public static Limits ofWatches(long budgetBytes) {
       Duration forever = Duration.ofNanos(Long.MAX_VALUE);
       return new Limits(
@@ -123,11 +124,11 @@ public final class ReadBudget {
     }
   }
 
-  /// What a response needs.
+  /// The memory that a response requires.
   ///
   /// @param bytes its encoded size
-  /// @param heapBytes the heap that building it takes. Zero if it is encoded in chunks, straight
-  ///   from the store
+  /// @param heapBytes the heap needed to build it, or zero if it is encoded in chunks directly from
+  ///   the store
   public record Size(long bytes, long heapBytes) {
     public static final Size ZERO = new Size(0, 0);
 
@@ -136,36 +137,35 @@ public final class ReadBudget {
     }
   }
 
-  /// Why a response got no memory.
+  /// The reason a reservation was rejected.
   public sealed interface Refusal {
-    /// It needs more than there is in all.
+    /// The response exceeds the total limit.
     record NeverFits(long bytes, long limitBytes) implements Refusal {}
 
-    /// Too many responses are waiting, or this one has waited too long.
+    /// The queue is full, or the response timed out in it.
     record Overloaded() implements Refusal {}
   }
 
-  /// The owner of a reservation. It is told whether the reservation is granted or refused, and
-  /// later if it has held the memory for too long. The methods must not block.
+  /// Notified when a reservation is granted, rejected or preempted. Callbacks must not block.
   public interface Holder {
     void granted(Reservation reservation);
 
     void refused(Refusal refusal);
 
-    /// The memory has been held for too long. This is repeated until the holder releases it.
+    /// Called when the memory has been held too long, and repeatedly until it is released.
     void overdue();
   }
 
-  /// Whether a response is larger than the budget, and can instead be streamed while it is built.
+  /// Returns whether a response exceeds the budget but can be streamed as it is built.
   public boolean isStreamed(Size size) {
     return size.heapBytes() == 0 && size.bytes() > limits.budgetBytes();
   }
 
-  /// Requests the memory for a response to `call`. The holder may be called before this method
-  /// returns. It must release the reservation in any case, even if it is refused.
+  /// Requests memory for a response to `call`. The callback may run before this method returns. The
+  /// reservation must always be released, even if it is rejected.
   ///
-  /// A [streamed][#isStreamed] response needs little memory, but it occupies a thread while its
-  /// client reads. It reserves so much that no more than [#MAX_STREAMED] run at once.
+  /// A [streamed][#isStreamed] response needs little memory but occupies a thread while the client
+  /// reads. Its reservation is sized so that at most [#MAX_STREAMED] run concurrently.
   public Reservation reserve(CallAccount call, Size size, Holder holder) {
     Invariant.check(size.bytes() > 0, "a reservation of %d bytes", size.bytes());
     long bytes = isStreamed(size) ? limits.budgetBytes() / MAX_STREAMED : size.bytes();
@@ -194,8 +194,8 @@ public final class ReadBudget {
     notifyHolders(granted, surplus);
   }
 
-  /// Refuses responses that have waited for too long, and notifies the holders that must give their
-  /// memory back. Called a few times per second.
+  /// Rejects responses that have timed out in the queue and preempts reservations that must be
+  /// released. Called a few times per second.
   public void tick() {
     long now = nanoClock.getAsLong();
     List<Reservation> late;
@@ -223,8 +223,8 @@ public final class ReadBudget {
     overdue.forEach(reservation -> reservation.holder.overdue());
   }
 
-  /// Lets responses that fit overtake one that is stuck behind slow readers. That does not delay
-  /// it, because it has to wait for those in any case.
+  /// Lets responses that fit bypass a queue head that is blocked by slow consumers. This does not
+  /// delay the head, which has to wait for those consumers anyway.
   @GuardedBy("lock")
   private List<Reservation> backfill(long now) {
     long slowBytes =
@@ -248,9 +248,9 @@ public final class ReadBudget {
     return granted;
   }
 
-  /// If a client that holds nothing has been kept waiting, returns the oldest reservation of one
-  /// that holds several, or more than half of the budget. Other tenants count as a whole, and its
-  /// own tenant by connection.
+  /// Selects a reservation to preempt if a client with no reservation is being starved: the oldest
+  /// one of a client that holds several, or more than half of the budget. Reservations are grouped
+  /// by tenant, except within the starved client's tenant, where they are grouped by connection.
   @GuardedBy("lock")
   private Optional<Reservation> crowding(long now) {
     if (waiting.isEmpty()) {
@@ -275,14 +275,14 @@ public final class ReadBudget {
         .filter(oldest -> now - oldest.sinceNanos >= CROWDING_NANOS);
   }
 
-  /// The memory that is reserved for responses that are being built or sent.
+  /// Returns the bytes reserved for responses that are being built or sent.
   public long reservedBytes() {
     synchronized (lock) {
       return reservedBytes;
     }
   }
 
-  /// How many responses wait for memory.
+  /// Returns the number of responses waiting for memory.
   public int waitingCount() {
     synchronized (lock) {
       return waiting.size();
@@ -302,8 +302,8 @@ public final class ReadBudget {
     }
   }
 
-  /// Grants in fair order until a response does not fit. Smaller ones do not overtake it, because
-  /// they could starve it.
+  /// Grants in fair order until a response does not fit. Smaller responses cannot bypass it,
+  /// because they could starve it.
   @GuardedBy("lock")
   private List<Reservation> grantWaiting() {
     List<Reservation> granted = new ArrayList<>();
@@ -344,14 +344,14 @@ public final class ReadBudget {
     granted.forEach(reservation -> reservation.holder.granted(reservation));
   }
 
-  /// The memory that one response has reserved or waits for. Its state is guarded by `lock`.
+  /// A pending or granted reservation for one response. Its state is guarded by `lock`.
   public final class Reservation {
     private final ClientId client;
     private final ConnectionAccount connection;
     private final Size size;
     private final long bytes;
     private final Holder holder;
-    private long sinceNanos = nanoClock.getAsLong(); // when it began to wait, or was granted
+    private long sinceNanos = nanoClock.getAsLong(); // when it was queued or granted
     private long progressNanos;
     private long freedBytesAtProgress;
 
@@ -363,7 +363,7 @@ public final class ReadBudget {
       this.holder = holder;
     }
 
-    /// A connection with next to nothing to read has not stalled: it is waiting for the server.
+    /// A connection with almost nothing buffered is waiting for the server, not stalled.
     private boolean blocksByStalling(Set<Tenant> waiters, long now) {
       if (connection.bufferBytes() < MIN_PROGRESS_BYTES
           || connection.freedBufferBytes() - freedBytesAtProgress >= MIN_PROGRESS_BYTES) {
@@ -380,7 +380,7 @@ public final class ReadBudget {
       freedBytesAtProgress = connection.freedBufferBytes();
     }
 
-    /// Releases the memory, or leaves the queue. Further calls do nothing.
+    /// Releases the memory, or cancels the request if it is still queued. Idempotent.
     public void release() {
       List<Reservation> granted;
       synchronized (lock) {

@@ -1,11 +1,11 @@
 package io.kvorum.server.admission;
 
-/// The unit of fair sharing. All connections of a tenant draw on one share, so opening more of them
-/// gains a client nothing.
+/// The unit of fair sharing. All connections of a tenant draw on one share, so a client gains
+/// nothing by opening more.
 sealed interface Tenant {
   /// A user, or the common name of a verified client certificate.
   record Authenticated(String name) implements Tenant {}
 
-  /// Everyone who connects from one IP address without credentials.
+  /// All unauthenticated clients from one IP address.
   record Anonymous(String address) implements Tenant {}
 }

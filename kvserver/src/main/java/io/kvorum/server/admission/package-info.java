@@ -1,11 +1,10 @@
-/// Admission control: what each client may hold in memory, and whose work runs next (decisions 38
-/// and 39).
+/// Admission control: per-client memory accounting and fair scheduling (decisions 38 and 39).
 ///
-/// Start reading at `ClientBudget`. Every connection has a `ConnectionAccount` there, and every
-/// call a `CallAccount`, which also says on whose behalf the call runs (`ClientId`). Work waits in
-/// a `FairQueue`: for a thread in a `FairExecutor`, and for capacity in a `FairLimiter`.
+/// Start with `ClientBudget`. It tracks a `ConnectionAccount` per connection and a `CallAccount`
+/// per call, which also identifies the client (`ClientId`). Pending work waits in a `FairQueue`,
+/// either for a thread (`FairExecutor`) or for capacity (`FairLimiter`).
 ///
-/// This package does no I/O and knows nothing about the requests themselves.
+/// This package performs no I/O and is independent of request types.
 @NullMarked
 package io.kvorum.server.admission;
 

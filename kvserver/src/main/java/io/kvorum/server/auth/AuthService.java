@@ -60,10 +60,10 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
 
-/// The users, roles and permissions of the cluster (etcd API: Auth, spec/api.md §3.7). Changes are
-/// proposed to the log ([Writes]) without the password, only with its hash.
+/// Serves etcd's Auth API: users, roles and permissions (spec/api.md §3.7). Changes are proposed
+/// through [Writes]. Only password hashes are written to the log, never plaintext passwords.
 public final class AuthService extends AuthGrpc.AuthImplBase {
-  /// What the role `root` is shown to have.
+  /// The permission reported for the `root` role.
   private static final Permission EVERYTHING =
       Permission.newBuilder()
           .setPermType(Permission.Type.READWRITE)
@@ -114,7 +114,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
                 header -> AuthUserAddResponse.newBuilder().setHeader(header).build()));
   }
 
-  /// After a change to an empty password, nobody can log in as the user.
+  /// Setting an empty password disables password authentication for the user.
   @Override
   public void userChangePassword(
       AuthUserChangePasswordRequest request,
@@ -132,8 +132,8 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
                 header -> AuthUserChangePasswordResponse.newBuilder().setHeader(header).build()));
   }
 
-  /// Passes the hash of a password to `then`, in Base64, or nothing if there is no password. The
-  /// caller is judged before that as well, because a hash costs much time.
+  /// Passes the Base64 hash of the password to `then`, or an empty string if there is no password.
+  /// Hashing is expensive, so the caller is also authorized beforehand.
   private void withHash(Optional<String> password, Reply<?> reply, Consumer<String> then) {
     if (password.isEmpty()) {
       then.accept("");
@@ -329,8 +329,8 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
     return headers.at(access.head());
   }
 
-  /// Passes the users and roles to `answer`, with all changes that were committed when this method
-  /// was called, if the caller has the access.
+  /// Performs a linearizable read of the auth state and passes it to `answer` if the caller is
+  /// authorized.
   private void read(RequiredAccess required, Reply<?> reply, Consumer<AuthState> answer) {
     reads.whenConfirmed(
         reply,

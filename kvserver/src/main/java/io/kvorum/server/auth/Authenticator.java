@@ -30,7 +30,7 @@ import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Lets users log in with their passwords. Safe for any event loop.
+/// Authenticates users by password and issues tokens. Can be called from any event loop.
 final class Authenticator {
   private static final Logger log = LoggerFactory.getLogger(Authenticator.class);
 
@@ -47,7 +47,7 @@ final class Authenticator {
   private final Optional<SignedTokens> signed;
   private final SecureRandom random = new SecureRandom();
 
-  /// @param signed issues the tokens; if this is empty, they are issued through the log
+  /// @param signed the JWT provider; if empty, simple tokens are issued through the log
   Authenticator(
       Writes writes,
       AccessControl access,
@@ -63,8 +63,8 @@ final class Authenticator {
     this.signed = signed;
   }
 
-  /// Passes the hash of a new password to `then`, on the event loop and in the context of the
-  /// current call.
+  /// Hashes a new password and passes the result to `then`, on the current call's event loop and in
+  /// its context.
   void hash(String password, Reply<?> reply, Consumer<ByteString> then) {
     if (Passwords.isTooLong(password)) {
       reply.fail(PASSWORD_TOO_LONG);
@@ -87,8 +87,8 @@ final class Authenticator {
             ofCall);
   }
 
-  /// Answers with a token if the password is right. This member must have applied all users and
-  /// roles that were committed when the call arrived.
+  /// Responds with a token if the password is correct. This member must already have applied all
+  /// auth changes that were committed when the call arrived.
   void logIn(AuthenticateRequest request, Reply<AuthenticateResponse> reply) {
     AuthState state = access.state();
     Optional<User> user = state.user(request.getName());
@@ -107,15 +107,17 @@ final class Authenticator {
             if (isRight) {
               issue(request, state.revision(), reply);
             } else {
-              log.atWarn().addKeyValue("user", request.getName()).log("a login was refused");
+              log.atWarn()
+                  .addKeyValue("user", request.getName())
+                  .log("rejected authentication attempt");
               reply.fail(GrpcErrors.statusOf(AuthRefusal.LOGIN_FAILED));
             }
           });
     }
   }
 
-  /// Issues a token. If users or roles have changed since the password was checked, it has to be
-  /// checked again.
+  /// Issues a token. If the auth revision has changed since the password was verified, verifies it
+  /// again.
   private void issue(
       AuthenticateRequest request, long authRevision, Reply<AuthenticateResponse> reply) {
     if (signed.isEmpty()) {

@@ -32,25 +32,24 @@ import java.util.function.LongSupplier;
 import java.util.regex.Pattern;
 import javax.crypto.spec.SecretKeySpec;
 
-/// JSON Web Tokens (RFC 7519), which are valid wherever their signature can be checked. They have
-/// the claims `username`, `revision` and `exp`, as in etcd. Safe for any thread.
+/// Issues and verifies JSON Web Tokens (RFC 7519), which are valid on any member that can verify
+/// their signature. As in etcd, the claims are `username`, `revision` and `exp`. Thread-safe.
 ///
-/// A token says at which revision of the users and roles it was issued. After a change of these,
-/// clients need a new one.
+/// A token records the auth revision at which it was issued, so clients need a new one after any
+/// change to users or roles.
 public final class SignedTokens implements Tokens {
-  /// How many tokens are remembered, so that their signatures need not be checked for every
-  /// request.
+  /// The maximum number of cached tokens. The cache avoids verifying a signature on every request.
   private static final int MAX_KNOWN = 10_000;
 
-  /// Longer tokens are verified at each call, so that the cache stays small.
+  /// Longer tokens are verified on every call, to keep the cache small.
   private static final int MAX_KNOWN_CHARS = 1 << 10;
 
-  /// Three base64url parts (RFC 7515 §7.1). The library would accept a signature with trailing
-  /// garbage, and it parses the header recursively before it verifies anything.
+  /// Three base64url segments (RFC 7515 §7.1). The library would accept a signature with trailing
+  /// garbage, and it parses the header recursively before verifying anything.
   private static final Pattern COMPACT_FORMAT =
       Pattern.compile("[\\w-]{1,1024}+\\.[\\w-]++\\.[\\w-]++");
 
-  /// How long a token counts as just issued. It allows for some clock skew between members.
+  /// How long a token counts as just issued. Allows for some clock skew between members.
   private static final Duration JUST_ISSUED = Duration.ofSeconds(10);
 
   private static final String USER = "username";
@@ -63,13 +62,13 @@ public final class SignedTokens implements Tokens {
   private final JwtParser parser;
   private final Map<String, Valid> known = new ConcurrentHashMap<>();
 
-  /// What a valid signature vouches for.
+  /// The claims of a token with a valid signature.
   private record Valid(Requester.User user, Instant expiry) {}
 
-  /// @param signing signs tokens; empty if this member can only check them
+  /// @param signing the signing key; empty if this member can only verify tokens
   private record Keys(Optional<Key> signing, Key checking) {}
 
-  @SuppressWarnings("unchecked") // the library refuses a key of the wrong type
+  @SuppressWarnings("unchecked") // the library rejects a key of the wrong type
   private SignedTokens(TokenKind.Signed kind, Keys keys, LongSupplier unixSeconds) {
     this.kind = kind;
     this.algorithm = (SecureDigestAlgorithm<Key, ?>) Jwts.SIG.get().forKey(kind.algorithm());
@@ -78,7 +77,7 @@ public final class SignedTokens implements Tokens {
     this.parser =
         Jwts.parser()
             .sig()
-            .clear() // a token must not choose the algorithm
+            .clear() // never let the token choose the algorithm
             .add(algorithm)
             .and()
             .keyLocator(header -> keys.checking())
@@ -86,9 +85,9 @@ public final class SignedTokens implements Tokens {
             .build();
   }
 
-  /// Reads the keys.
+  /// Loads the keys and creates a provider.
   ///
-  /// @throws IOException if they cannot be used; the message says why
+  /// @throws IOException if the keys are unusable
   public static SignedTokens start(TokenKind.Signed kind, LongSupplier unixSeconds)
       throws IOException {
     try {
@@ -120,8 +119,8 @@ public final class SignedTokens implements Tokens {
     return new Keys(own, other.orElseThrow(SignedTokens::missingKey));
   }
 
-  /// Returns the key for an HMAC. The library refuses short ones, but etcd does not. Zeros at the
-  /// end do not change the signature.
+  /// Returns an HMAC key. Unlike etcd, the library rejects short keys, so they are padded with
+  /// zeros, which does not change the signature.
   private static Key secret(byte[] bytes, int bits) {
     return new SecretKeySpec(
         Arrays.copyOf(bytes, Math.max(bytes.length, bits / Byte.SIZE)), "HmacSHA" + bits);
@@ -131,7 +130,7 @@ public final class SignedTokens implements Tokens {
     return new InvalidKeyException("auth: missing key data");
   }
 
-  /// Makes sure that the keys fit together and to the algorithm.
+  /// Checks that the keys match each other and the algorithm.
   private void checkKeys() throws InvalidKeyException {
     Optional<String> own = issue(new Requester.User(AuthState.ROOT, 0));
     try {
@@ -143,7 +142,7 @@ public final class SignedTokens implements Tokens {
     }
   }
 
-  /// Returns a token with a wrong signature.
+  /// Returns a token with an invalid signature.
   private String unsigned() {
     String header = "{\"alg\":\"" + kind.algorithm() + "\"}";
     Base64.Encoder base64 = Base64.getUrlEncoder().withoutPadding();
@@ -154,7 +153,7 @@ public final class SignedTokens implements Tokens {
     return Instant.ofEpochSecond(unixSeconds.getAsLong());
   }
 
-  /// Returns a new token; empty if this member has no private key.
+  /// Returns a new token, or empty if this member has no private key.
   public Optional<String> issue(Requester.User user) {
     return keys.signing()
         .map(
@@ -193,7 +192,7 @@ public final class SignedTokens implements Tokens {
     return false;
   }
 
-  /// Tokens have no `iat` claim, so this compares the expiry with that of a token issued now.
+  /// Tokens have no `iat` claim, so this compares the expiry with that of a freshly issued token.
   @Override
   public boolean isJustIssued(String token) {
     Instant expiry = now().plus(kind.timeToLive());
@@ -219,7 +218,7 @@ public final class SignedTokens implements Tokens {
                   expiry == null ? Instant.MAX : expiry.toInstant()))
           : Optional.empty();
     } catch (JwtException | IllegalArgumentException e) {
-      return Optional.empty(); // malformed, expired, or not signed with our key
+      return Optional.empty(); // malformed, expired, or signed with another key
     }
   }
 }

@@ -51,11 +51,12 @@ public final class Bootstrapper {
                 : Optional.empty()));
   }
 
-  /// Returns the foundation of a member whose data directory is new. It follows from the settings
-  /// and from what the peers answer.
+  /// Resolves the bootstrap state for a new data directory from the configuration and by querying
+  /// peers.
   ///
   /// @param version the API version that this member supports
-  /// @throws DataFailure if the settings or the peers do not allow it; the message is etcd's
+  /// @throws DataFailure with etcd's message, if the configuration or the peers do not allow
+  ///   bootstrapping
   private static Foundation bootstrap(MemberConfig config, ApiVersion version) throws DataFailure {
     TlsConfig tls = config.encryption().members();
     if (config.identity().discovery() instanceof Discovery.Join join) {
@@ -68,7 +69,7 @@ public final class Bootstrapper {
     };
   }
 
-  /// Returns the foundation of a member that first asks a running cluster to add it.
+  /// Adds this member to a running cluster and returns its bootstrap state.
   private static Foundation admitted(
       MemberConfig.Identity identity, Discovery.Join join, ApiVersion version, TlsConfig tls)
       throws DataFailure {
@@ -87,7 +88,7 @@ public final class Bootstrapper {
         cluster.clusterId(), cluster.self(), cluster.members(), Foundation.Kind.JOINER);
   }
 
-  /// Returns the identity with the members of its cluster, taken from the settings or from DNS.
+  /// Returns the identity with its member list resolved from the configuration or DNS.
   private static MemberConfig.Identity named(MemberConfig.Identity identity) throws DataFailure {
     if (identity.discovery() instanceof Discovery.Dns dns) {
       try {
@@ -99,8 +100,8 @@ public final class Bootstrapper {
     return checked(identity);
   }
 
-  /// Returns the identity with the founders of its cluster. They find each other through a
-  /// discovery service if the settings name one.
+  /// Returns the identity with its initial members resolved through the discovery service, if one
+  /// is configured.
   private static MemberConfig.Identity met(MemberConfig.Identity identity) throws DataFailure {
     if (!(identity.discovery() instanceof Discovery.Registry registry)) {
       return identity;
@@ -166,13 +167,13 @@ public final class Bootstrapper {
     Optional<ReachedVersion> reached = remote.reached();
     if (reached.isPresent() && !reached.get().admits(version, FeatureLevel.newest())) {
       throw new DataFailure(
-          "incompatible with current running cluster: it has reached %s, this member speaks %s"
+          "incompatible with current running cluster: it has reached %s, this member supports %s"
               .formatted(reached.get(), version));
     }
   }
 
-  /// Returns the failure for a member that is founded a second time. If it has lost its data, it
-  /// has also forgotten its votes (raft-M12).
+  /// Returns the error for a member that is bootstrapped twice. A member that lost its data has
+  /// also lost its votes (raft-M12).
   private static DataFailure alreadyStarted(MemberId self) {
     return new DataFailure(
         "member "
@@ -181,8 +182,8 @@ public final class Bootstrapper {
             + " add it again");
   }
 
-  /// Returns how the initial cluster differs from the running one; empty if both have the same
-  /// members.
+  /// Describes how the initial cluster differs from the running one, or returns empty if their
+  /// members match.
   private static Optional<String> mismatch(
       Map<String, List<ListenUrl>> initial, List<Member> running) {
     String about = "{" + RemoteCluster.describe(running) + "}: ";

@@ -4,13 +4,13 @@ import io.kvorum.client.Client;
 import io.kvorum.server.config.MemberConfig.Discovery;
 import io.kvorum.server.config.MemberConfig.Discovery.KnownUser;
 
-/// Connects to a running cluster as a client.
+/// Creates clients for connecting to a running cluster.
 final class ClusterClient {
   private ClusterClient() {}
 
-  /// Returns a client of the cluster.
+  /// Returns a new client for the cluster.
   ///
-  /// @throws DiscoveryFailure if the certificates in the settings cannot be used
+  /// @throws DiscoveryFailure if the configured certificates are unusable
   static Client of(Discovery.AskedCluster cluster) throws DiscoveryFailure {
     Client.Builder client =
         Client.builder(cluster.endpoints().toArray(String[]::new))
@@ -28,7 +28,8 @@ final class ClusterClient {
     }
   }
 
-  /// Makes the calls as a user. As with `kvorum ctl`, the URLs say whether secrets are encrypted.
+  /// Sets the credentials. As with `kvorum ctl`, the URL scheme determines whether they are sent
+  /// encrypted.
   private static void identify(Client.Builder client, KnownUser user) {
     client.sendSecretsUnencrypted();
     switch (user) {

@@ -1,7 +1,7 @@
 package io.kvorum.server.bootstrap;
 
-/// A new member cannot find or join its cluster. The message says why, in etcd's words where it has
-/// them.
+/// Thrown when a new member cannot find or join its cluster. Uses etcd's message where there is
+/// one.
 public final class DiscoveryFailure extends Exception {
   DiscoveryFailure(String message) {
     super(message);

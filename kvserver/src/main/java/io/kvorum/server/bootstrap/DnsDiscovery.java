@@ -20,13 +20,13 @@ import javax.naming.NamingException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Finds the first members by DNS. There is one for each target of the SRV records
-/// `_etcd-server-ssl._tcp.<domain>` and `_etcd-server._tcp.<domain>`. The target whose address is
-/// one of this member's own is this member. The records do not name the others, so they get numbers
-/// as names.
+/// Discovers the initial members through DNS: one for each target of the
+/// `_etcd-server-ssl._tcp.<domain>` and `_etcd-server._tcp.<domain>` SRV records. The local member
+/// is recognized by its address. SRV records carry no member names, so the other members are
+/// numbered.
 ///
-/// Ids are derived from the URLs, so all members find the same cluster, whatever the order of the
-/// records.
+/// IDs are derived from the URLs, so all members compute the same cluster regardless of record
+/// order.
 final class DnsDiscovery {
   private static final Logger log = LoggerFactory.getLogger(DnsDiscovery.class);
 
@@ -37,7 +37,7 @@ final class DnsDiscovery {
   private final List<String> problems = new ArrayList<>();
   private int others;
 
-  /// Looks up SRV records by their full name.
+  /// Looks up SRV records by fully qualified name.
   interface Records {
     NavigableSet<SrvRecord> of(String name) throws NamingException;
   }
@@ -55,9 +55,9 @@ final class DnsDiscovery {
     }
   }
 
-  /// Returns the cluster that the records of the domain describe.
+  /// Returns the cluster described by the domain's SRV records.
   ///
-  /// @throws DiscoveryFailure if they name no member, or not this one
+  /// @throws DiscoveryFailure if they list no members or do not include this one
   public static InitialCluster find(Identity identity, Discovery.Dns dns) throws DiscoveryFailure {
     StartupWait wait = StartupWait.begin("the DNS SRV records of " + dns.domain());
     try (wait) {

@@ -18,11 +18,10 @@ import java.util.concurrent.CompletionException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Brings a member that was started with `--join` into a running cluster. The member adds itself as
-/// a learner, unless the cluster has it on its list already. If the cluster refuses for a reason
-/// that may pass, the member tries again.
+/// Implements `--join`: adds this member to a running cluster as a learner, unless it is already in
+/// the member list. Transient errors are retried.
 ///
-/// A learner that has lost its data is removed and added again. This is safe, because a learner has
+/// A learner that has lost its data is removed and re-added, which is safe because a learner has
 /// never voted.
 final class JoinRequest {
   private static final Logger log = LoggerFactory.getLogger(JoinRequest.class);
@@ -38,17 +37,17 @@ final class JoinRequest {
     this.client = client;
   }
 
-  /// A cluster that has this member on its list.
+  /// The cluster after this member has been added.
   public record Admitted(long clusterId, MemberId self, List<Member> members) {
     public Admitted {
       members = List.copyOf(members);
     }
   }
 
-  /// Returns once the cluster has this member on its list.
+  /// Blocks until this member is in the cluster's member list.
   ///
-  /// @param tls the settings for connections between members
-  /// @throws DiscoveryFailure if the cluster refuses it for good
+  /// @param tls the peer TLS settings
+  /// @throws DiscoveryFailure if the cluster rejects the member with a non-retryable error
   public static Admitted seek(Identity identity, Discovery.Join join, TlsConfig tls)
       throws DiscoveryFailure {
     StartupWait wait = StartupWait.begin("the cluster to add this member");
@@ -100,7 +99,7 @@ final class JoinRequest {
         && RemoteCluster.twinOf(id, clusterId, ownUrls, tls).isEmpty()) {
       log.atInfo()
           .addKeyValue("member-id", id)
-          .log("this member has lost its data and joins again as a new learner");
+          .log("this member has lost its data and is rejoining as a new learner");
       client.members().remove(id.value()).join();
       return Optional.empty();
     }
@@ -120,12 +119,12 @@ final class JoinRequest {
   private static String explained(ClientException failure) {
     String reason = String.valueOf(failure.getMessage());
     return reason.equals("etcdserver: user name is empty")
-        ? "it has users, so set --join-user and --join-password"
+        ? "authentication is enabled; set --join-user and --join-password"
         : reason;
   }
 
-  /// Whether the cluster would refuse every further attempt, too. Other reasons may pass, such as
-  /// too many learners or too few healthy members.
+  /// Returns whether the error is non-retryable. Other errors, such as too many learners or too few
+  /// healthy members, can be transient.
   private static boolean isFinal(ClientException failure) {
     Status.Code code = failure.code();
     return code == Status.Code.INVALID_ARGUMENT

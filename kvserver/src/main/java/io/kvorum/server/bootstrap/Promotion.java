@@ -10,9 +10,8 @@ import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Asks the cluster to promote a learner that was started with `--join` to a voter. The leader
-/// refuses until the learner has caught up, so this asks again until it succeeds. It has a thread
-/// of its own, which then ends.
+/// Requests promotion to voter for a learner started with `--join`. The leader rejects the request
+/// until the learner has caught up, so a dedicated thread retries until it succeeds and then exits.
 public final class Promotion implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(Promotion.class);
   private static final Duration PAUSE = Duration.ofMillis(500);
@@ -23,9 +22,9 @@ public final class Promotion implements AutoCloseable {
     this.thread = thread;
   }
 
-  /// Starts the thread that asks.
+  /// Starts the promotion thread.
   ///
-  /// @param isLearner whether this member is still a learner, as far as it knows
+  /// @param isLearner whether this member is still a learner, according to its local state
   public static Promotion seek(MemberId self, Discovery.Join join, BooleanSupplier isLearner) {
     return new Promotion(
         Thread.ofPlatform()

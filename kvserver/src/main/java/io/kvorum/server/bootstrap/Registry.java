@@ -20,16 +20,16 @@ import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Finds the first members through another cluster, the discovery service, where all of them
-/// register under the same token:
+/// Discovers the initial members through a discovery service: another cluster in which they all
+/// register under the same token.
 ///
 /// ```
 /// /_etcd/registry/<token>/_config/size       number of members
 /// /_etcd/registry/<token>/members/<hex id>   name=url[,name=url]
 /// ```
 ///
-/// The first ones to register form the cluster, and later ones are refused. A request that fails is
-/// repeated until it succeeds, at growing intervals.
+/// The first members to register form the cluster, and later ones are rejected. Failed requests are
+/// retried indefinitely with exponential backoff.
 final class Registry {
   private static final Logger log = LoggerFactory.getLogger(Registry.class);
   private static final Duration POLL = Duration.ofMillis(300);
@@ -49,10 +49,10 @@ final class Registry {
     this.client = client;
   }
 
-  /// Registers this member, and returns the cluster once enough members have registered.
+  /// Registers this member and returns the cluster once enough members have registered.
   ///
-  /// @throws DiscoveryFailure if the token is unknown, its cluster is full, or the entries of its
-  ///   members are invalid
+  /// @throws DiscoveryFailure if the token is unknown, the cluster is full, or a registration is
+  ///   invalid
   public static InitialCluster join(Identity identity, Discovery.Registry registry)
       throws DiscoveryFailure {
     try (Client client = ClusterClient.of(registry.service())) {
@@ -88,7 +88,7 @@ final class Registry {
     return Integer.parseInt(text);
   }
 
-  /// The members that have registered, in the order in which they did.
+  /// Returns the registered members in registration order.
   private List<KeyValue> members() throws DiscoveryFailure {
     return patiently("members", () -> client.kv().get(Get.prefix(membersPrefix())))
         .getKvsList()
@@ -142,8 +142,7 @@ final class Registry {
 
   private interface Call<T> extends Supplier<CompletableFuture<T>> {}
 
-  /// Repeats a call until it succeeds. That is safe, because the calls here either read or write
-  /// the same value again.
+  /// Retries a call until it succeeds. All calls made here are idempotent.
   private static <T> T patiently(String step, Call<T> call) throws DiscoveryFailure {
     for (int failures = 1; ; failures++) {
       try {
@@ -168,7 +167,7 @@ final class Registry {
       Thread.sleep(duration);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new DiscoveryFailure("interrupted while asking the discovery service", e);
+      throw new DiscoveryFailure("interrupted while querying the discovery service", e);
     }
   }
 }

@@ -28,8 +28,8 @@ import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Asks other members about their cluster over their peer ports. A member without data does so
-/// before it starts (spec/operations.md §5.1).
+/// Queries other members for cluster information over their peer URLs. Used at startup by a member
+/// that has no data yet (spec/operations.md §5.1).
 public final class RemoteCluster {
   private static final Logger log = LoggerFactory.getLogger(RemoteCluster.class);
 
@@ -49,13 +49,14 @@ public final class RemoteCluster {
     this.tls = tls;
   }
 
-  /// The cluster as one of its members describes it.
+  /// The cluster as reported by one of its members.
   public record Known(long clusterId, List<Member> members) {
     public Known {
       members = List.copyOf(members);
     }
 
-    /// Returns whether the member has run before. Its client URLs are only known if it has.
+    /// Returns whether the member has ever started, which is the case if it has published client
+    /// URLs.
     public boolean hasStarted(MemberId member) {
       return members.stream()
           .anyMatch(
@@ -63,10 +64,10 @@ public final class RemoteCluster {
     }
   }
 
-  /// Prepares to ask the members of `cluster`.
+  /// Returns a client for the members of `cluster`.
   ///
-  /// @param name the name of the asking member, which does not ask itself
-  /// @param tls the settings for connections between members
+  /// @param name the name of the local member, which is skipped
+  /// @param tls the peer TLS settings
   public static RemoteCluster reachedFrom(String name, InitialCluster cluster, TlsConfig tls) {
     List<String> peers = new ArrayList<>();
     cluster
@@ -80,26 +81,26 @@ public final class RemoteCluster {
     return new RemoteCluster(peers, tls);
   }
 
-  /// Prepares to ask these members. The asking member may be one of them, since it does not answer
-  /// yet.
+  /// Returns a client for the given members. The list may include the local member, which is not
+  /// listening yet.
   ///
-  /// @param tls the settings for connections between members
+  /// @param tls the peer TLS settings
   public static RemoteCluster of(List<Member> members, TlsConfig tls) {
     return new RemoteCluster(
         members.stream().flatMap(member -> member.getPeerUrlsList().stream()).toList(), tls);
   }
 
-  /// Returns whether a running cluster knows this member and has seen it run before.
+  /// Returns whether a running cluster reports that this member has started before.
   public boolean hasStarted(MemberId member) {
     return ask(QUICK).stream().anyMatch(known -> known.hasStarted(member));
   }
 
-  /// Returns the URL at which another process already runs as this member. The data directory of
-  /// this process is then a copy. The peers could not tell: to them, the member has merely
-  /// restarted.
+  /// Returns the URL, if any, where another process is already running as this member, which means
+  /// that this data directory is a copy. Peers cannot detect this case, because it looks like a
+  /// restart to them.
   ///
-  /// @param ownUrls the peer URLs of this member, on which this process does not listen yet
-  /// @param tls the settings for connections between members
+  /// @param ownUrls this member's peer URLs, which this process has not bound yet
+  /// @param tls the peer TLS settings
   public static Optional<String> twinOf(
       MemberId self, long clusterId, List<String> ownUrls, TlsConfig tls) {
     return firstResponse(
@@ -116,12 +117,12 @@ public final class RemoteCluster {
         .isPresent();
   }
 
-  /// Asks the peers for the members of the cluster, until one answers.
+  /// Fetches the member list from the first peer that responds.
   public Optional<Known> ask() {
     return ask(PATIENT);
   }
 
-  /// Asks the peers for the version of the cluster, until one answers.
+  /// Fetches the cluster version from the first peer that responds.
   public Optional<ReachedVersion> reached() {
     return first(PATIENT, VERSION, RemoteCluster::readVersion);
   }
@@ -130,18 +131,20 @@ public final class RemoteCluster {
     return first(patience, MEMBERS, RemoteCluster::read);
   }
 
-  /// Returns the first usable answer that a peer gives at `path`.
+  /// Returns the first valid response to a GET of `path`.
   private <T> Optional<T> first(
       Duration patience, String path, Function<PeerPage, Optional<T>> read) {
     return firstResponse(peers, tls, url -> PeerPage.get(url, path, patience, tls).flatMap(read));
   }
 
-  /// Sends hedged requests and returns the first usable response. The next URL is tried as soon as
-  /// a request fails or [#HEDGING_DELAY] passes, so that a silent peer does not hold up the rest.
+  /// Sends hedged requests and returns the first valid response. The next URL is tried as soon as a
+  /// request fails or [#HEDGING_DELAY] elapses, so that an unresponsive peer does not delay the
+  /// rest.
   private static <T> Optional<T> firstResponse(
       List<String> urls, TlsConfig tls, Function<String, Optional<T>> request) {
     try {
-      Tls.generateCertificate(tls); // the requests would race to do so, and may be interrupted
+      Tls.generateCertificate(
+          tls); // up front, since the requests would race and can be interrupted
     } catch (IOException e) {
       log.atWarn().addKeyValue("error", e).log("cannot generate the peer certificate");
       return Optional.empty();
@@ -177,7 +180,7 @@ public final class RemoteCluster {
     return Optional.empty();
   }
 
-  /// Returns empty for an answer that this program does not understand.
+  /// Returns empty if the response cannot be parsed.
   private static Optional<Known> read(PeerPage page) {
     try {
       String cluster = page.headers().get(CLUSTER_ID);
@@ -200,7 +203,7 @@ public final class RemoteCluster {
     }
   }
 
-  /// Describes members for an error text: `id=[urls], ...`.
+  /// Formats members for an error message: `id=[urls], ...`.
   public static String describe(List<Member> members) {
     return members.stream()
         .map(member -> Long.toHexString(member.getId()) + "=" + member.getPeerUrlsList())

@@ -28,9 +28,8 @@ import java.util.Optional;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
-/// Serves etcd's Cluster API (spec/api.md §3.5). The headers carry no revision. A membership change
-/// is answered after this member has applied it, and the answer lists the members of the changed
-/// cluster.
+/// Serves etcd's Cluster API (spec/api.md §3.5). Response headers carry no revision. A membership
+/// change completes once this member has applied it, and the response lists the resulting members.
 public final class ClusterService extends ClusterGrpc.ClusterImplBase {
   private final Supplier<List<Member>> members;
   private final Reconfiguration reconfiguration;
@@ -39,10 +38,8 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
   private final ResponseHeaders headers;
   private final LongSupplier unixSeconds;
 
-  /// Creates the service. `members` returns the current members, ordered by id, as the applier has
-  /// published them.
-  ///
-  /// @param unixSeconds the current time, which is part of the input for the ids of new members
+  /// @param members supplies the current members, ordered by ID, as published by the applier
+  /// @param unixSeconds supplies the current time, used to derive new member IDs
   public ClusterService(
       Supplier<List<Member>> members,
       Reconfiguration reconfiguration,

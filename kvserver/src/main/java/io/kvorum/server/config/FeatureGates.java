@@ -6,13 +6,12 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 
-/// The feature gates by name. All names that etcd knows are accepted, although some gates have no
-/// effect here.
+/// Feature gate states by name. All of etcd's gates are accepted, although some have no effect.
 public record FeatureGates(NavigableMap<String, Boolean> states) {
   private static final String ALL_ALPHA = "AllAlpha";
   private static final String ALL_BETA = "AllBeta";
 
-  /// Features that are off at first.
+  /// Gates that are disabled by default.
   private static final List<String> ALPHA =
       List.of(
           "StopGRPCServiceOnDefrag",
@@ -23,7 +22,7 @@ public record FeatureGates(NavigableMap<String, Boolean> states) {
           "SetMemberLocalAddr",
           "PriorityRequest");
 
-  /// Features that are on at first.
+  /// Gates that are enabled by default.
   private static final List<String> BETA =
       List.of("TxnModeWriteWithSharedBuffer", "FastLeaseKeepAlive");
 
@@ -35,7 +34,7 @@ public record FeatureGates(NavigableMap<String, Boolean> states) {
     return Boolean.TRUE.equals(states.get(name));
   }
 
-  /// How far the feature is, in the words of etcd: `ALPHA` or `BETA`.
+  /// Returns the gate's maturity stage as etcd reports it: `ALPHA` or `BETA`.
   public static String stageOf(String name) {
     return BETA.contains(name) || name.equals(ALL_BETA) ? "BETA" : "ALPHA";
   }

@@ -14,8 +14,8 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/// The cluster as the settings of a new member describe it: the peer URLs of each member by name,
-/// and a token. Ids are derived from the URLs and the token.
+/// The initial cluster configuration of a new member: each member's peer URLs by name, and the
+/// cluster token. IDs are derived from the URLs and the token.
 public record InitialCluster(
     NavigableMap<String, List<ListenUrl>> members, State state, String token) {
 
@@ -31,7 +31,7 @@ public record InitialCluster(
     members = Collections.unmodifiableNavigableMap(copy);
   }
 
-  /// The same cluster with the members that `text` lists, such as `n1=url,n1=url2,n2=url3`. Empty
+  /// Returns a copy with the members listed in `text`, such as `n1=url,n1=url2,n2=url3`, or empty
   /// if `text` is invalid.
   public Optional<InitialCluster> withMembers(String text) {
     try {
@@ -41,7 +41,7 @@ public record InitialCluster(
     }
   }
 
-  /// The same cluster with these members.
+  /// Returns a copy with the given members.
   public InitialCluster withMembers(NavigableMap<String, List<ListenUrl>> others) {
     return new InitialCluster(others, state, token);
   }
@@ -62,9 +62,9 @@ public record InitialCluster(
     return members;
   }
 
-  /// Why the member `name` with these advertised peer URLs cannot bootstrap this cluster, in etcd's
-  /// words; empty if it can. This is only asked for a new data directory: later, the stored
-  /// membership counts, and these settings are ignored.
+  /// Returns etcd's error message if member `name` cannot bootstrap this cluster with the given
+  /// advertised peer URLs. Checked only for a new data directory; after that, the stored membership
+  /// takes precedence and these settings are ignored.
   public Optional<String> refusal(String name, List<ListenUrl> advertisedPeerUrls) {
     List<ListenUrl> own = members.get(name);
     if (own == null) {
@@ -82,8 +82,7 @@ public record InitialCluster(
         : difference;
   }
 
-  /// Whether the URLs lead to the same addresses although they are written differently, for example
-  /// with `localhost` and `127.0.0.1`.
+  /// Returns whether the URLs resolve to the same addresses, as `localhost` and `127.0.0.1` do.
   private static boolean haveSameAddresses(List<ListenUrl> some, List<ListenUrl> others) {
     try {
       return addresses(some).equals(addresses(others));
@@ -124,7 +123,7 @@ public record InitialCluster(
                 + joined(name, own));
   }
 
-  /// The error if two members have the same URL; empty if there is none.
+  /// Returns an error message if two members share a URL.
   private Optional<String> duplicateUrl() {
     TreeSet<ListenUrl> seen = new TreeSet<>();
     boolean unique = members.values().stream().flatMap(List::stream).allMatch(seen::add);
@@ -138,7 +137,7 @@ public record InitialCluster(
     return String.join(",", urls.stream().map(url -> prefix + url).toList());
   }
 
-  /// The value of `--initial-cluster` that lists these members.
+  /// Formats the members as an `--initial-cluster` value.
   @Override
   public String toString() {
     return String.join(

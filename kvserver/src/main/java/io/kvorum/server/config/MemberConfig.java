@@ -12,9 +12,9 @@ import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.stream.Stream;
 
-/// All settings of one member, checked and immutable.
+/// The validated, immutable configuration of a member.
 ///
-/// @param reportedVersion the etcd version that clients are told, e.g. `3.7.0`
+/// @param reportedVersion the etcd version reported to clients, e.g. `3.7.0`
 public record MemberConfig(
     Identity identity,
     Listeners listeners,
@@ -26,17 +26,17 @@ public record MemberConfig(
     DataChecks checks,
     FeatureGates gates,
     String reportedVersion) {
-  /// The first version of the same minor release, e.g. `3.7.0` for `3.7.4`.
+  /// Returns the reported version with the patch number zeroed, e.g. `3.7.0` for `3.7.4`.
   public String reportedMinorVersion() {
     return reportedVersion.substring(0, reportedVersion.lastIndexOf('.')) + ".0";
   }
 
-  /// Who the member is, and which cluster it bootstraps. `cluster` and `advertised` matter only if
-  /// the data directory is new: only then must [InitialCluster#refusal] be asked.
+  /// The member's identity and bootstrap configuration. `cluster` and `advertised` apply only to a
+  /// new data directory, which is also the only case in which [InitialCluster#refusal] must be
+  /// called.
   ///
-  /// If the member has to discover its cluster, `cluster` is incomplete at first. It has no members
-  /// with [Dns][Discovery.Dns] and [Join][Discovery.Join], and only this one with
-  /// [Registry][Discovery.Registry].
+  /// With discovery, `cluster` is initially incomplete: it has no members for [Dns][Discovery.Dns]
+  /// and [Join][Discovery.Join], and only this member for [Registry][Discovery.Registry].
   public record Identity(
       String name,
       Path dataDirectory,
@@ -46,7 +46,7 @@ public record MemberConfig(
       Discovery discovery,
       BootstrapMode mode) {
 
-    /// The same member with the cluster that it has discovered.
+    /// Returns a copy with the discovered cluster.
     public Identity in(InitialCluster discovered) {
       return new Identity(
           name, dataDirectory, logDirectory, advertised, discovered, discovery, mode);
@@ -55,24 +55,24 @@ public record MemberConfig(
 
   /// How a new member finds the other members.
   public sealed interface Discovery {
-    /// It has nothing to discover: `--initial-cluster` lists the members.
+    /// No discovery: `--initial-cluster` lists the members.
     record None() implements Discovery {}
 
-    /// The SRV records of a domain list the members. `suffix` is appended to the service names.
+    /// DNS SRV discovery. `suffix` is appended to the service names.
     record Dns(String domain, String suffix) implements Discovery {}
 
-    /// The members register in another cluster, under a common token.
+    /// Members register with a discovery service under a shared token.
     record Registry(String token, AskedCluster service) implements Discovery {}
 
     /// The member adds itself to a running cluster.
     record Join(AskedCluster cluster) implements Discovery {}
 
-    /// A running cluster that the member asks as a client.
+    /// Client settings for connecting to a running cluster.
     ///
-    /// @param authorities a PEM file; if there is none, the authorities of the JDK count
-    /// @param presented the certificate with which the member identifies itself
-    /// @param trustsAnyServer whether the certificates of the cluster are not checked
-    /// @param user the user as which the member asks; without one, the certificate may name him
+    /// @param authorities a PEM CA bundle; if empty, the JDK's trust store is used
+    /// @param presented the client certificate
+    /// @param trustsAnyServer whether to skip server certificate verification
+    /// @param user the credentials; if empty, the client certificate can identify the user
     record AskedCluster(
         List<String> endpoints,
         Duration requestTimeout,
@@ -85,27 +85,27 @@ public record MemberConfig(
       }
     }
 
-    /// A user of a running cluster, and the secret that proves it.
+    /// Credentials for a running cluster.
     sealed interface KnownUser {
-      /// Logs in with a password.
+      /// A user name and password.
       record WithPassword(String name, String password) implements KnownUser {
         @Override
         public String toString() {
-          return name; // secrets must not get into log lines
+          return name; // keeps the password out of logs
         }
       }
 
-      /// Has a token already, for example a JSON Web Token.
+      /// A previously issued token, such as a JWT.
       record WithToken(String token) implements KnownUser {
         @Override
         public String toString() {
-          return "the owner of a token";
+          return "<token>";
         }
       }
     }
   }
 
-  /// The URLs that the member tells the other members and clients.
+  /// The URLs advertised to peers and clients.
   public record Advertised(List<ListenUrl> peerUrls, List<ListenUrl> clientUrls) {
     public Advertised {
       peerUrls = List.copyOf(peerUrls);
@@ -113,14 +113,14 @@ public record MemberConfig(
     }
   }
 
-  /// What the member does with an existing data directory.
+  /// How an existing data directory is handled at startup.
   public enum BootstrapMode {
     ORDINARY,
-    /// It removes all other members from the stored membership.
+    /// Removes all other members from the stored membership.
     FORCE_NEW_CLUSTER
   }
 
-  /// Where the member listens, and how it treats connections.
+  /// Listen URLs and connection settings.
   public record Listeners(
       List<ListenUrl> peerUrls,
       List<ListenUrl> clientUrls,
@@ -137,17 +137,17 @@ public record MemberConfig(
       metricsUrls = List.copyOf(metricsUrls);
     }
 
-    /// Whether any URL for clients asks for encryption.
+    /// Returns whether any client-facing URL uses TLS.
     public boolean isEncryptedForClients() {
       return Stream.of(clientUrls, httpUrls, metricsUrls)
           .flatMap(List::stream)
           .anyMatch(url -> url.scheme().isEncrypted());
     }
 
-    /// A URL and what it serves, in the words of etcd's log line.
+    /// A URL and the traffic it serves, as named in etcd's log message.
     public record Served(ListenUrl url, String traffic) {}
 
-    /// All URLs for clients of the API and of the HTTP endpoints.
+    /// Returns all URLs that serve the client API or the HTTP endpoints.
     public List<Served> served() {
       List<Served> served = new ArrayList<>();
       String onClientUrls = httpUrls.isEmpty() ? "grpc+http" : "grpc";
@@ -157,17 +157,16 @@ public record MemberConfig(
     }
   }
 
-  /// How the connections of encrypted URLs are protected.
+  /// TLS settings for client and peer connections.
   ///
-  /// @param members counts for connections in both directions
+  /// @param members applies to both inbound and outbound peer connections
   public record Encryption(TlsConfig clients, TlsConfig members) {}
 
-  /// The TLS settings of one side: of the URLs for clients, or of those for other members.
+  /// TLS settings for either the client URLs or the peer URLs.
   ///
-  /// @param presented what this member presents to whoever connects; without it, it cannot listen
-  ///   on encrypted URLs
-  /// @param presentedWhenDialling what it presents when it connects to others itself
-  /// @param selfSigned set if the member makes the certificate itself (`--auto-tls`)
+  /// @param presented the server certificate; required to listen on TLS URLs
+  /// @param presentedWhenDialling the client certificate for outbound connections
+  /// @param selfSigned present if the certificate is auto-generated (`--auto-tls`)
   public record TlsConfig(
       Optional<KeyPair> presented,
       Optional<KeyPair> presentedWhenDialling,
@@ -175,28 +174,28 @@ public record MemberConfig(
       Trust trust,
       Protocols protocols) {
 
-    /// The PEM files with a certificate chain and its private key.
+    /// The PEM files of a certificate chain and its private key.
     public record KeyPair(Path certificate, Path key) {}
 
-    /// A certificate that the member makes if its files do not exist. Nobody can check it, so
-    /// members accept any certificate of each other.
+    /// A self-signed certificate, generated if its files do not exist. It cannot be verified, so
+    /// members skip verification of each other's certificates.
     ///
-    /// @param hosts the names and addresses for which it is valid
+    /// @param hosts the subject alternative names
     public record SelfSigned(int years, List<String> hosts) {
       public SelfSigned {
         hosts = List.copyOf(hosts);
       }
     }
 
-    /// Whose certificates are accepted.
+    /// Certificate verification settings.
     ///
-    /// @param authorities a PEM file; if there is none, the authorities of the JDK count
-    /// @param isDemanded whether whoever connects must present a certificate
-    /// @param revoked a file with a revocation list
-    /// @param commonNames if there are any, a certificate must have one of them
-    /// @param hostNames if there are any, a certificate must be valid for one of them
-    /// @param checksAddresses whether the addresses of those who connect must be in their
-    ///   certificates; this only concerns members
+    /// @param authorities a PEM CA bundle; if empty, the JDK's trust store is used
+    /// @param isDemanded whether a client certificate is required
+    /// @param revoked a certificate revocation list
+    /// @param commonNames if non-empty, the certificate's CN must be one of these
+    /// @param hostNames if non-empty, the certificate must be valid for one of these
+    /// @param checksAddresses whether the remote address must match the client certificate's SANs;
+    ///   applies only to peers
     public record Trust(
         Optional<Path> authorities,
         boolean isDemanded,
@@ -210,11 +209,11 @@ public record MemberConfig(
       }
     }
 
-    /// What connections may use.
+    /// The enabled protocol versions and cipher suites.
     ///
-    /// @param versions in the JDK's form: `TLSv1.2`, `TLSv1.3`
-    /// @param cipherSuites the suites for TLS 1.2, by IANA's names; if there are none, all good
-    ///   ones
+    /// @param versions the JDK names: `TLSv1.2`, `TLSv1.3`
+    /// @param cipherSuites the IANA names of the TLS 1.2 suites; if empty, all secure suites are
+    ///   enabled
     public record Protocols(List<String> versions, List<String> cipherSuites) {
       public Protocols {
         versions = List.copyOf(versions);
@@ -222,19 +221,20 @@ public record MemberConfig(
       }
     }
 
-    /// Whether there are any files or a generated certificate. Otherwise only the JDK's authorities
-    /// are known.
+    /// Returns whether a certificate or CA is configured. If not, only the JDK's trust store is
+    /// available.
     public boolean isGiven() {
       return presented.isPresent() || trust.authorities().isPresent();
     }
   }
 
-  /// Pings on client connections. The server sends none if `interval` or `timeout` is zero.
+  /// Keepalive pings on client connections. Server pings are disabled if `interval` or `timeout` is
+  /// zero.
   public record KeepAlive(Duration minClientInterval, Duration interval, Duration timeout) {}
 
-  /// The web origins and host names with which browsers may use the HTTP endpoints; `*` allows all.
+  /// The origins and host names allowed on the HTTP endpoints; `*` allows all.
   ///
-  /// @param hasGateway whether the client API is served in JSON, too
+  /// @param hasGateway whether the JSON gateway is enabled
   public record HttpAccess(
       List<String> corsOrigins, List<String> hostWhitelist, boolean hasGateway) {
     public HttpAccess {
@@ -243,8 +243,7 @@ public record MemberConfig(
     }
   }
 
-  /// The timing of elections, and the rules for changes of the membership. One heartbeat interval
-  /// is one tick of Raft.
+  /// Election timing and membership change settings. One heartbeat interval is one Raft tick.
   public record Consensus(
       Duration heartbeatInterval,
       Duration electionTimeout,
@@ -252,14 +251,14 @@ public record MemberConfig(
       int maxLearners,
       ReconfigurationChecks reconfigurationChecks) {
 
-    /// The longest time that a request may take: 5 s and two election timeouts.
+    /// Returns the request timeout: 5 s plus twice the election timeout.
     public Duration requestTimeout() {
       return Duration.ofSeconds(5).plus(electionTimeout).plus(electionTimeout);
     }
   }
 
-  /// How the member stores its data. If `quotaBytes` is empty, there is no quota. If `backups` is
-  /// empty, the member writes none by itself.
+  /// Storage settings. An empty `quotaBytes` disables the quota, and an empty `backups` disables
+  /// automatic backups.
   public record Storage(
       OptionalLong quotaBytes,
       long snapshotEntries,
@@ -269,33 +268,33 @@ public record MemberConfig(
       long engineMemoryBytes,
       Optional<Backups> backups) {}
 
-  /// The backups that the member writes by itself.
+  /// Automatic backup settings.
   ///
-  /// @param kept how many there may be before the oldest is deleted
+  /// @param kept the number of backups to retain
   public record Backups(Path directory, Duration interval, int kept) {}
 
-  /// Whether files are synced.
+  /// Whether writes are fsynced.
   public enum Durability {
     FSYNC,
-    /// `--unsafe-no-fsync`, for tests. If the machine crashes, acknowledged writes are lost.
+    /// `--unsafe-no-fsync`, for testing. Acknowledged writes are lost if the machine crashes.
     NO_FSYNC
   }
 
-  /// When the member compacts history by itself.
+  /// The auto-compaction mode.
   public sealed interface AutoCompaction {
     record Off() implements AutoCompaction {}
 
-    /// Keep the history of the last `retention`.
+    /// Retains history for the `retention` period.
     record Periodic(Duration retention) implements AutoCompaction {}
 
-    /// Keep the last `revisions` revisions.
+    /// Retains the last `revisions` revisions.
     record Revisions(long revisions) implements AutoCompaction {}
   }
 
-  /// Limits for requests.
+  /// Request limits.
   ///
-  /// @param readMemoryBytes memory for large answers, from when they are built until they are sent
-  /// @param networkMemoryBytes memory for everything else that clients hold
+  /// @param readMemoryBytes the budget for large responses, held until they are sent
+  /// @param networkMemoryBytes the budget for all other memory held on behalf of clients
   public record Requests(
       int maxTxnOperations,
       RequestSizes sizes,
@@ -305,82 +304,80 @@ public record MemberConfig(
       long readMemoryBytes,
       long networkMemoryBytes) {
 
-    /// The buffers of the connections between members take far less than this.
+    /// Well above what peer connection buffers need.
     private static final long PEER_RESERVE_BYTES = 32L << 20;
 
-    /// The budget for requests, watchers and small responses (decision 38). It may all be heap, so
-    /// it takes at most a quarter of that, but it always has room for the largest request.
+    /// Returns the budget for requests, watchers and small responses (decision 38). All of it can
+    /// be on heap, so it is capped at a quarter of the heap, but it always fits the largest
+    /// request.
     public long clientMemoryBytes(long heapBytes) {
       return Math.max(Math.min(networkMemoryBytes, heapBytes / 4), 3L * sizes.readBytes());
     }
 
-    /// The limit for all network buffers of the process. The budgets keep clients well below it,
-    /// with a margin for fragmentation, so the reserve is always left for the other members.
+    /// Returns the process-wide limit for network buffers. The budgets keep client usage well below
+    /// it, with headroom for fragmentation, so the peer reserve is always available.
     public long directMemoryBytes() {
       long clientBytes = readMemoryBytes + watchMemoryBytes() + clientMemoryBytes(Long.MAX_VALUE);
       return Math.addExact(clientBytes, clientBytes / 2 + PEER_RESERVE_BYTES);
     }
 
-    /// The memory that large watch responses may hold (decision 35).
+    /// Returns the budget for large watch responses (decision 35).
     public long watchMemoryBytes() {
       return Math.ceilDiv(networkMemoryBytes, 4);
     }
   }
 
-  /// How the member compares its data with the other members' (spec/operations.md §5.9).
+  /// Corruption check settings (spec/operations.md §5.9).
   ///
-  /// @param interval time between the leader's checks of all data; zero means never
-  /// @param compactionInterval time between its checks of the hashes at compactions; zero means
-  ///   never
+  /// @param interval the interval of the leader's full check; zero disables it
+  /// @param compactionInterval the interval of the leader's compaction hash check; zero disables it
   public record DataChecks(AtStart atStart, Duration interval, Duration compactionInterval) {
-    /// Whether a member that has run before compares its data with the others' before it serves
-    /// clients.
+    /// Whether a restarting member compares its data with its peers before serving clients.
     public enum AtStart {
       COMPARED,
       TRUSTED
     }
   }
 
-  /// How the member finds out who its clients are.
+  /// Authentication settings.
   ///
-  /// @param acceptsCertificates whether the common name of a client's certificate is its user name
+  /// @param acceptsCertificates whether a client certificate's CN is used as the user name
   public record Logins(TokenKind tokens, int bcryptCost, boolean acceptsCertificates) {}
 
-  /// What a client gets when it logs in (`--auth-token`).
+  /// The type of auth token issued to clients (`--auth-token`).
   public sealed interface TokenKind {
-    /// A secret that all members know for some time. Each use prolongs this time.
+    /// An opaque token known to all members. Each use refreshes its TTL.
     record Simple(Duration timeToLive) implements TokenKind {}
 
-    /// A JSON Web Token. Without a private key, the member can check tokens, but issue none.
+    /// A JSON Web Token. Without a private key, the member can verify tokens but not issue them.
     ///
-    /// @param algorithm its name in such tokens, for example `RS256`
+    /// @param algorithm the signing algorithm, for example `RS256`
     record Signed(
         String algorithm, Optional<Path> publicKey, Optional<Path> privateKey, Duration timeToLive)
         implements TokenKind {}
   }
 
-  /// What operators can see of the member.
+  /// Logging, metrics and tracing settings.
   ///
-  /// @param traces where traces of calls go, if they are made
+  /// @param traces the trace collector, if tracing is enabled
   public record Observation(
       MetricsDetail metrics,
       Duration slowRequest,
       Duration slowApply,
       Optional<TraceCollector> traces) {}
 
-  /// The OpenTelemetry collector that receives traces of calls (`--enable-distributed-tracing`).
+  /// The OpenTelemetry collector that traces are exported to (`--enable-distributed-tracing`).
   ///
-  /// @param address its host and port
-  /// @param serviceName the name of the cluster in traces
-  /// @param instanceId the name of this member in traces; may be empty
-  /// @param samplesPerMillion how many of a million calls are traced whose clients do not trace
-  ///   them
+  /// @param address the collector's host and port
+  /// @param serviceName identifies the cluster in traces
+  /// @param instanceId identifies this member in traces; can be empty
+  /// @param samplesPerMillion the sampling rate for calls that are not traced by the client
   public record TraceCollector(
       String address, String serviceName, String instanceId, int samplesPerMillion) {}
 
   public enum MetricsDetail {
     BASIC,
-    /// Also has a latency histogram of every gRPC method.
+    /// Adds a latency histogram for every gRPC method.
     EXTENSIVE
   }
 }

@@ -14,49 +14,49 @@ import java.util.Deque;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/// Converts the answers of one call from protobuf to JSON (spec/api.md §6), in the form that
-/// protobuf's own printer gives them.
+/// Transcodes one call's responses from protobuf to JSON, matching the output of protobuf's JSON
+/// printer (spec/api.md §6).
 ///
-/// An answer may be larger than the heap, and its bytes come in portions of any size. So nothing is
-/// collected: each field is written as soon as it is read, and long values are written in parts.
-/// The bytes have this form:
+/// A response can be larger than the heap and can arrive in chunks of any size, so transcoding is
+/// fully streaming: each field is written as soon as it is read, and long values are written in
+/// chunks. The input format is:
 ///
 /// ```
-/// answer   length  field …
-/// field    tag  number
-///          tag  length  text, bytes, or the fields of another message
+/// response  length  field …
+/// field     tag  varint
+///           tag  length  string, bytes, or the fields of a nested message
 /// ```
 ///
-/// Used by one thread.
+/// Not thread-safe.
 final class AnswerWriter {
-  /// How much JSON is written at a time, or a little more.
+  /// The soft limit on the JSON produced per call to [#convert].
   private static final int PIECE_BYTES = 64 << 10;
 
-  /// How much of a value is converted at a time. Base64 needs a multiple of three.
+  /// The number of bytes of a value converted at a time. Must be a multiple of three for Base64.
   private static final int PART_BYTES = 3 << 12;
 
   private final Descriptor type;
   private final boolean isStream;
   private final ByteString.Output json = ByteString.newOutput();
 
-  /// The message whose fields are being converted, and those around it. The innermost is the first.
+  /// The stack of open messages, innermost first.
   private final Deque<Level> levels = new ArrayDeque<>();
 
-  private long position; // in the answer
+  private long position; // offset in the response
 
-  private long number; // as far as it was read
+  private long number; // the bits read so far
   private int numberBits;
 
-  private @Nullable FieldDescriptor field; // null unless its value is being read
-  private byte[] part = {}; // of its value; empty unless that is a text or bytes
-  private int partBytes; // how many were read
-  private int restBytes; // of the value after the part
+  private @Nullable FieldDescriptor field; // null unless a field value is being read
+  private byte[] part = {}; // the current chunk of a string or bytes value; otherwise empty
+  private int partBytes; // bytes read into the chunk
+  private int restBytes; // bytes of the value after the chunk
 
   private static final class Level {
     private final Descriptor type;
-    private final long end; // in the answer
+    private final long end; // offset in the response
     private boolean hasFields;
-    private @Nullable FieldDescriptor list; // null unless its elements are being written
+    private @Nullable FieldDescriptor list; // the repeated field being written, if any
 
     Level(Descriptor type, long end) {
       this.type = type;
@@ -64,14 +64,15 @@ final class AnswerWriter {
     }
   }
 
-  /// @param isStream whether each answer becomes a line `{"result":…}`, because there may be many
+  /// @param isStream whether the method is server-streaming, in which case each response is written
+  ///   as a `{"result":…}` line
   AnswerWriter(Descriptor type, boolean isStream) {
     this.type = type;
     this.isStream = isStream;
   }
 
-  /// Reads some bytes, and returns their JSON. It stops at the end of an answer, or when there is
-  /// enough JSON for once.
+  /// Consumes input and returns the resulting JSON. Stops at the end of a response or when the
+  /// output limit is reached.
   ByteString convert(InputStream bytes) throws IOException {
     boolean isComplete = false;
     while (!isComplete && json.size() < PIECE_BYTES && bytes.available() > 0) {
@@ -87,13 +88,12 @@ final class AnswerWriter {
     return piece;
   }
 
-  /// Whether all answers that have begun are complete.
+  /// Returns whether no response is partially transcoded.
   boolean isBetweenAnswers() {
     return levels.isEmpty() && numberBits == 0;
   }
 
-  /// Numbers have seven bits in each byte, the lowest first. The highest bit says whether there are
-  /// more.
+  /// Consumes one varint byte: seven bits, least significant group first, and a continuation bit.
   private void readNumber(int next) {
     position++;
     number |= (next & 0x7fL) << numberBits;
@@ -124,7 +124,7 @@ final class AnswerWriter {
     field = null;
   }
 
-  /// Ends the messages that are complete. Returns whether the answer is.
+  /// Closes all completed messages. Returns whether the top-level response is complete.
   private boolean endMessages() {
     boolean hasEnded = false;
     while (!levels.isEmpty() && levels.element().end == position) {
@@ -161,7 +161,7 @@ final class AnswerWriter {
     }
   }
 
-  /// Writes a number, or begins what has this length.
+  /// Handles the varint after a tag: writes a scalar, or starts a length-delimited value.
   private void value(FieldDescriptor of, long complete) {
     switch (of.getType()) {
       case MESSAGE -> beginMessage(of.getMessageType(), complete);
@@ -173,11 +173,12 @@ final class AnswerWriter {
       case BOOL -> number(complete == 0 ? "false" : "true");
       case INT32 -> number(Integer.toString((int) complete));
       case UINT32 -> number(Integer.toUnsignedString((int) complete));
-      case INT64 -> number("\"" + complete + "\""); // JavaScript's numbers have only 53 bits
+      case INT64 ->
+          number("\"" + complete + "\""); // JavaScript numbers have only 53 bits of precision
       case UINT64 -> number("\"" + Long.toUnsignedString(complete) + "\"");
       case ENUM -> number(name(of, (int) complete));
       case DOUBLE, FLOAT, FIXED32, FIXED64, GROUP, SFIXED32, SFIXED64, SINT32, SINT64 ->
-          throw new IllegalArgumentException("no answer has such a field: " + of);
+          throw new IllegalArgumentException("unsupported field type in response: " + of);
     }
   }
 
@@ -216,7 +217,7 @@ final class AnswerWriter {
     }
   }
 
-  /// Writes a part of a text. All bytes of a character that is not ASCII are negative.
+  /// Writes a chunk of a UTF-8 string. Bytes of non-ASCII characters are negative and pass through.
   private void writeEscaped(byte[] text) {
     for (byte next : text) {
       if (next == '"' || next == '\\') {

@@ -27,23 +27,24 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
-/// What one call answers. The encoded messages wait in network memory until the client has read the
-/// JSON of those before them.
+/// Writes the responses of one gateway call. Encoded messages are queued in network buffers until
+/// the client has consumed the JSON of earlier ones.
 ///
-/// Messages may come from any thread. Everything else belongs to the event loop of the exchange.
+/// Messages can be added from any thread. All other state is confined to the exchange's event loop.
 final class Answers implements CallStream {
-  /// Bytes that may wait before the handler has to pause.
+  /// The number of queued bytes at which backpressure is applied to the handler.
   private static final int MAX_WAITING_BYTES = 32 << 10;
 
-  /// The memory of a message is released in parts of this size.
+  /// A message's memory is released in segments of this size.
   private static final int PART_BYTES = 64 << 10;
 
   private static final int LENGTH_BYTES = 5;
 
-  /// The JSON of an encoded message up to this size is written as one piece, and so as one chunk.
+  /// An encoded message up to this size is transcoded in a single write, and therefore as a single
+  /// chunk.
   private static final int SMALL_MESSAGE_BYTES = 2 << 10;
 
-  /// Tells nginx to forward each message of a stream at once.
+  /// Disables nginx's response buffering, so that stream messages are forwarded immediately.
   private static final HttpAnswer.Header NO_BUFFERING =
       new HttpAnswer.Header("x-accel-buffering", "no");
 
@@ -61,22 +62,22 @@ final class Answers implements CallStream {
   private boolean isPadding;
   private boolean isOver;
 
-  /// Some bytes of a message, or of several.
+  /// A segment of one or more encoded messages.
   ///
-  /// @param taken runs when the bytes are converted
-  /// @param gone runs instead if the call ends before
-  /// @param chunkBytes the size of the HTTP/1.1 chunk for the whole message, or 0 if none is
-  ///   needed. It is read only from the first part of a message
+  /// @param taken runs when the bytes have been transcoded
+  /// @param gone runs instead if the call closes first
+  /// @param chunkBytes the HTTP/1.1 chunk size for the whole message, or 0 if not needed. Read only
+  ///   from a message's first segment
   private record Part(InputStream bytes, int size, Runnable taken, Runnable gone, long chunkBytes) {
     Part withChunkBytes(long chunk) {
       return new Part(bytes, size, taken, gone, chunk);
     }
   }
 
-  /// How the handler has ended the call.
+  /// The status with which the handler closed the call.
   private record End(Status status, Runnable sent) {}
 
-  /// @param ready runs each time the handler may go on after a pause
+  /// @param ready runs whenever backpressure is lifted
   Answers(HttpExchange exchange, MethodDescriptor method, Runnable ready) {
     this.exchange = exchange;
     this.isStream = method.isServerStreaming();
@@ -87,14 +88,15 @@ final class Answers implements CallStream {
     exchange.onReady(this::send);
   }
 
-  /// Whether the handler may send another message without a pause. Safe for any thread.
+  /// Returns whether the handler can send another message without exceeding the queue limit.
+  /// Thread-safe.
   boolean isReady() {
     return waitingBytes.get() < MAX_WAITING_BYTES;
   }
 
-  /// Adds an encoded message, or the beginning of one that [#write] continues. Safe for any thread.
+  /// Queues an encoded message, or the start of one that is continued by [#write]. Thread-safe.
   ///
-  /// @throws IOException if there is no network memory left
+  /// @throws IOException if network memory is exhausted
   void add(InputStream message) throws IOException {
     int length = message.available();
     long pendingKeyValues =
@@ -127,7 +129,7 @@ final class Answers implements CallStream {
     out.flush();
   }
 
-  /// Copies what is written to it into network memory.
+  /// An output stream that copies into network buffers.
   private final class HeldBytes extends OutputStream {
     private final List<Part> held;
     private final Optional<ChunkSizer> sizer;
@@ -171,7 +173,7 @@ final class Answers implements CallStream {
             });
   }
 
-  /// Ends the call after the messages that wait, and then runs `sent`. Safe for any thread.
+  /// Closes the call after the queued messages have been written, then runs `sent`. Thread-safe.
   void end(Status status, Runnable sent) {
     exchange
         .loop()
@@ -182,13 +184,13 @@ final class Answers implements CallStream {
             });
   }
 
-  /// Ends the call at once, with an error.
+  /// Fails the call immediately.
   void fail(Status status) {
     drop();
     finish(status);
   }
 
-  /// Drops what waits, because the call has ended.
+  /// Discards queued messages because the call has closed.
   void drop() {
     isOver = true;
     stopTicking.run();
@@ -203,7 +205,7 @@ final class Answers implements CallStream {
     try {
       part.bytes().close();
     } catch (IOException e) {
-      throw new UncheckedIOException("memory is released without I/O", e);
+      throw new UncheckedIOException("unexpected I/O error releasing a buffer", e);
     }
   }
 
@@ -230,7 +232,7 @@ final class Answers implements CallStream {
     return exchange.loop().schedule(action, delay.toNanos(), TimeUnit.NANOSECONDS);
   }
 
-  /// Sends as much as the client takes now.
+  /// Writes queued data while the connection is writable.
   private void send() {
     while (!isOver && hasUnsent() && (!hasBegun || exchange.isReady())) {
       try {
@@ -240,7 +242,7 @@ final class Answers implements CallStream {
           sendFrom(parts.element());
         }
       } catch (IOException e) {
-        throw new UncheckedIOException("messages are converted in memory", e);
+        throw new UncheckedIOException("unexpected I/O error transcoding a message", e);
       }
     }
     if (!isOver && !hasUnsent() && end.isPresent()) {
@@ -255,7 +257,7 @@ final class Answers implements CallStream {
     return isPadding || !parts.isEmpty();
   }
 
-  /// Fills a chunk that is larger than its message with spaces, and then ends the line.
+  /// Pads an oversized chunk with spaces and a final newline.
   private void pad() {
     long remaining = exchange.remainingChunkBytes();
     byte[] spaces = new byte[(int) Math.min(remaining, PART_BYTES)];
@@ -296,7 +298,8 @@ final class Answers implements CallStream {
     }
   }
 
-  /// Sends the headers with the first message, because an error before it has another status.
+  /// Headers are deferred until the first message, because an earlier error changes the HTTP
+  /// status.
   private void begin() {
     if (!hasBegun) {
       hasBegun = true;
@@ -314,7 +317,7 @@ final class Answers implements CallStream {
       }
       exchange.end();
     } else if (status.isOk()) {
-      exchange.send(new HttpAnswer(200, List.of(), ByteString.EMPTY)); // a stream of no messages
+      exchange.send(new HttpAnswer(200, List.of(), ByteString.EMPTY)); // an empty stream
     } else {
       exchange.send(
           GatewayErrors.answer(

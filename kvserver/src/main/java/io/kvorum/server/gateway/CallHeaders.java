@@ -8,24 +8,24 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/// What the HTTP headers of a request say about its call (spec/api.md §6). `Authorization` and
-/// `Grpc-Metadata-…` become metadata. A WebSocket from a browser has no such headers, so it can
-/// have its token in the subprotocol: `Bearer, <token>`.
+/// The gRPC metadata and timeout extracted from HTTP request headers (spec/api.md §6).
+/// `Authorization` and `Grpc-Metadata-*` headers become metadata. Browsers cannot set headers on a
+/// WebSocket, so the token is also accepted in the subprotocol: `Bearer, <token>`.
 ///
-/// @param timeout the time within which the client wants an answer
+/// @param timeout the client's timeout
 record CallHeaders(Metadata metadata, Optional<Duration> timeout) {
   static final String SUBPROTOCOL = "Bearer";
 
   private static final String AUTHORIZATION = "authorization";
   private static final String PREFIX = "grpc-metadata-";
 
-  /// What gRPC accepts as a key of text values. Those that end in `-bin` are for bytes.
+  /// A valid gRPC ASCII metadata key. Keys ending in `-bin` are binary.
   private static final Pattern KEY = Pattern.compile("[0-9a-z_.-]+(?<!-bin)");
 
   /// Digits and a unit, as in gRPC over HTTP/2.
   private static final Pattern TIMEOUT = Pattern.compile("(\\d{1,8})([HMSmun])");
 
-  /// @throws StatusException if the timeout cannot be read
+  /// @throws StatusException if the timeout is malformed
   static CallHeaders of(RequestHead request) throws StatusException {
     Metadata metadata = new Metadata();
     request

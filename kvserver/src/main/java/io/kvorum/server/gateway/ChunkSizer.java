@@ -5,16 +5,17 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 
-/// Computes the size of the HTTP/1.1 chunk for one message of a stream, without keeping its JSON
-/// (decision 42). The size is exact if the whole message was counted, and an upper bound otherwise.
+/// Computes the HTTP/1.1 chunk size for one stream message without buffering its JSON (decision
+/// 42). The size is exact if the whole message was counted, and an upper bound otherwise.
 ///
 /// Not thread-safe.
 final class ChunkSizer {
-  /// The most that a key-value and its event add to the Base64 length of their encoding: 115 bytes
-  /// of field names and punctuation, 28 for the digits of four numbers, and 6 of Base64 padding.
+  /// The maximum JSON overhead of a key-value and its event, beyond the Base64 length of their
+  /// encoding: 115 bytes of field names and punctuation, 28 for the digits of four numbers, and 6
+  /// of Base64 padding.
   private static final int KEY_VALUE_OVERHEAD_BYTES = 150;
 
-  /// Covers the name of the list of events, and the closing brackets.
+  /// Covers the name of the events array and the closing brackets.
   private static final int MESSAGE_OVERHEAD_BYTES = 32;
 
   private final AnswerWriter writer;

@@ -18,8 +18,7 @@ import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
-/// Serves the client API in JSON, below `/v3/` (spec/api.md §6). Clients send a POST, or open a
-/// WebSocket.
+/// Serves the client API as JSON under `/v3/`, over POST or WebSocket (spec/api.md §6).
 public final class Gateway implements HttpExchange.Handler {
   private static final String ROOT = "/v3/";
   private static final String OLD_ROOT = "/v3beta/";
@@ -31,8 +30,8 @@ public final class Gateway implements HttpExchange.Handler {
   private final List<ServerStreamTracer.Factory> tracers;
   private final BooleanSupplier certificatesNameUsers;
 
-  /// @param calls the gRPC services of the port
-  /// @param certificatesNameUsers whether the common name of a certificate is a user now
+  /// @param calls the gRPC services on this port
+  /// @param certificatesNameUsers whether client certificate CNs are currently used as user names
   public Gateway(GrpcCalls calls, BooleanSupplier certificatesNameUsers) {
     this.tracers = calls.tracers();
     this.certificatesNameUsers = certificatesNameUsers;
@@ -44,7 +43,7 @@ public final class Gateway implements HttpExchange.Handler {
     }
   }
 
-  /// Whether requests for a path belong to the gateway.
+  /// Returns whether the gateway handles `path`.
   public static boolean owns(String path) {
     return path.startsWith(ROOT) || path.startsWith(OLD_ROOT);
   }

@@ -26,11 +26,11 @@ import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// One call in JSON. It does for the handler what a call of grpc-java does: it passes on the
-/// client's messages as the handler asks for them, and tells it how the call has ended.
+/// A [ServerCall] backed by a JSON HTTP exchange. Like grpc-java's implementation, it delivers
+/// inbound messages as the handler requests them and notifies the handler when the call closes.
 ///
-/// The handler may use the call from any thread. The event loop does what it asks for, in the same
-/// order. Everything else here belongs to the event loop.
+/// The handler can use the call from any thread; its operations run on the event loop, in order.
+/// All other state is confined to the event loop.
 final class GatewayCall<Q, A> extends ServerCall<Q, A> {
   private static final Logger log = LoggerFactory.getLogger(GatewayCall.class);
   private static final ByteBuffer NO_FIELDS =
@@ -51,8 +51,9 @@ final class GatewayCall<Q, A> extends ServerCall<Q, A> {
   private int wantedMessages;
   private volatile boolean isOver;
 
-  /// @param schema the method in the proto file, which says what is a stream
-  /// @param timeout the time within which the client wants the whole answer
+  /// @param schema the method's proto descriptor, which determines whether each direction is
+  ///   streaming
+  /// @param timeout the client's timeout for the whole call
   GatewayCall(
       ServerMethodDefinition<Q, A> method,
       Descriptors.MethodDescriptor schema,
@@ -72,7 +73,7 @@ final class GatewayCall<Q, A> extends ServerCall<Q, A> {
             : traced.withCancellation();
   }
 
-  /// Returns a context to which the tracers have added theirs, as for a gRPC call.
+  /// Returns the context after applying each tracer's filter, as grpc-java does.
   private static Context traced(List<ServerStreamTracer> tracers, CallStream body) {
     Context opening = Context.ROOT.withValue(CallStream.OPENING, body);
     Context before = opening.attach();
@@ -99,28 +100,28 @@ final class GatewayCall<Q, A> extends ServerCall<Q, A> {
         });
   }
 
-  /// Ends the call if its time is over, or if the server has reset it (`CallResets`).
+  /// Fails the call if its deadline has expired or the server has reset it (`CallResets`).
   private void contextEnded(Context ended) {
     if (ended.cancellationCause() instanceof TimeoutException) {
       refuse(TOO_LATE);
     }
   }
 
-  /// Tells the handler of an event, unless the call has ended.
+  /// Dispatches an event to the listener unless the call is closed.
   private void tell(Consumer<Listener<Q>> event) {
     if (!isOver) {
       run(() -> event.accept(handler));
     }
   }
 
-  /// Runs a part of the call. If it fails unexpectedly, the client gets an error.
+  /// Runs a task in the call's context. An unexpected exception fails the call.
   private void run(Runnable part) {
     context.run(
         () -> {
           try {
             part.run();
           } catch (RuntimeException | Error e) {
-            log.atError().setCause(e).log("a call in JSON has failed");
+            log.atError().setCause(e).log("gateway call failed");
             refuse(FAILED);
           }
         });
@@ -143,8 +144,8 @@ final class GatewayCall<Q, A> extends ServerCall<Q, A> {
     }
   }
 
-  /// Looks for the next message in what has come of the body. If there is none, this is called
-  /// again when more has come.
+  /// Parses the next message from the body received so far. If it is incomplete, this is called
+  /// again when more data arrives.
   private void take(ByteBuffer body) {
     boolean isEnd = exchange.body().hasEnded();
     try {
@@ -156,7 +157,7 @@ final class GatewayCall<Q, A> extends ServerCall<Q, A> {
       } else if (isEnd && schema.isClientStreaming()) {
         receiveEnd();
       } else if (isEnd) {
-        receive(NO_FIELDS); // a single request may have no body
+        receive(NO_FIELDS); // a unary request can have an empty body
       }
     } catch (StatusException e) {
       refuse(e.getStatus());
@@ -183,7 +184,7 @@ final class GatewayCall<Q, A> extends ServerCall<Q, A> {
     tell(Listener::onHalfClose);
   }
 
-  /// Does nothing: the answer begins with its first message.
+  /// No-op: headers are sent with the first message.
   @Override
   public void sendHeaders(Metadata headers) {}
 
@@ -193,7 +194,7 @@ final class GatewayCall<Q, A> extends ServerCall<Q, A> {
       int bytes = encoded.available();
       tracers.forEach(tracer -> tracer.outboundWireSize(bytes));
       answers.add(encoded);
-    } catch (IOException e) { // there is no network memory left
+    } catch (IOException e) { // network memory is exhausted
       answers.reset();
     }
   }
@@ -208,7 +209,7 @@ final class GatewayCall<Q, A> extends ServerCall<Q, A> {
     answers.end(status, () -> end(status, Listener::onComplete));
   }
 
-  /// Fails the call because of something that the client has sent, or because it takes too long.
+  /// Fails the call because of invalid client input or a timeout.
   private void refuse(Status status) {
     if (!isOver) {
       answers.fail(status);
@@ -226,7 +227,7 @@ final class GatewayCall<Q, A> extends ServerCall<Q, A> {
     }
   }
 
-  /// Whether nobody waits for an answer any more.
+  /// Returns whether the call is closed, so that no response is expected.
   @Override
   public boolean isCancelled() {
     return isOver;

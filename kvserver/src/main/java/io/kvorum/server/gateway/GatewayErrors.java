@@ -8,18 +8,18 @@ import io.kvorum.server.net.HttpAnswer;
 import io.kvorum.server.net.HttpAnswer.Header;
 import java.util.List;
 
-/// Tells clients in JSON why a call has failed (spec/api.md §6).
+/// Renders gRPC errors as JSON responses (spec/api.md §6).
 final class GatewayErrors {
   private GatewayErrors() {}
 
-  /// The error for a request that cannot be understood.
+  /// Returns the error for a malformed request.
   static StatusException malformed(String why) {
     return Status.INVALID_ARGUMENT.withDescription(why).asException();
   }
 
-  /// Returns the HTTP answer to a call that has failed before it was answered.
+  /// Returns the HTTP response for a call that failed before sending anything.
   ///
-  /// @param json one of the two forms of the error
+  /// @param json the error body, in unary or stream format
   static HttpAnswer answer(Status status, ByteString json) {
     HttpAnswer answer = HttpAnswer.json(httpStatus(status.getCode()), json);
     return status.getCode() == Status.Code.UNAUTHENTICATED
@@ -30,12 +30,12 @@ final class GatewayErrors {
         : answer;
   }
 
-  /// Returns the form of an error that is the only answer: `{"code":5,"message":"…"}`.
+  /// Returns the error body for a unary call: `{"code":5,"message":"…"}`.
   static ByteString wholeAnswer(Status status) {
     return ByteString.copyFromUtf8(object(status));
   }
 
-  /// Returns the form of an error that ends a stream: `{"error":{"code":5,"message":"…"}}`.
+  /// Returns the error line that terminates a stream: `{"error":{"code":5,"message":"…"}}`.
   static ByteString lastLine(Status status) {
     return ByteString.copyFromUtf8("{\"error\":" + object(status) + "}\n");
   }

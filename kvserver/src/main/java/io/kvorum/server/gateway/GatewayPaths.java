@@ -2,14 +2,13 @@ package io.kvorum.server.gateway;
 
 import java.util.List;
 
-/// The paths at which methods can be called in JSON. They are those of etcd, which has them in its
-/// proto files.
+/// Maps gRPC methods to gateway paths. The paths match those declared in etcd's proto files.
 public final class GatewayPaths {
   private GatewayPaths() {}
 
-  /// Returns the paths of a method. It has none if etcd offers it only through gRPC.
+  /// Returns a method's paths, or an empty list if etcd exposes it only over gRPC.
   ///
-  /// @param method the full name, such as `etcdserverpb.KV/Range`
+  /// @param method the full method name, such as `etcdserverpb.KV/Range`
   public static List<String> of(String method) {
     return switch (method) {
       case "etcdserverpb.KV/Range" -> List.of("/v3/kv/range");

@@ -4,22 +4,22 @@ import io.grpc.StatusException;
 import java.nio.ByteBuffer;
 import java.util.OptionalInt;
 
-/// Finds the JSON objects in the body of a request, which may follow each other with or without
-/// spaces. It only counts brackets: [RequestReader] checks what is inside.
+/// Splits a request body into consecutive JSON objects, with optional whitespace between them. It
+/// only matches brackets; [RequestReader] validates the contents.
 ///
-/// It remembers how far it has looked, because a body can come byte by byte. Used by one thread.
+/// Scanning is incremental, because the body can arrive one byte at a time. Not thread-safe.
 final class JsonObjects {
   private int seenBytes;
   private int openBrackets;
   private boolean isText;
   private boolean isEscaped;
 
-  /// Returns where the next object ends. The result is empty if the object is not complete yet, or
-  /// if there is none; the buffer then has to come again with more bytes after the same ones.
+  /// Returns the end offset of the next object, or empty if there is no complete object yet. In
+  /// that case, call again with the same bytes followed by more.
   ///
-  /// @param body begins after the object that was found before
-  /// @param isEnd whether no more bytes will come
-  /// @throws StatusException if there is something else than an object, or only a part of one
+  /// @param body starts right after the previous object
+  /// @param isEnd whether the end of input has been reached
+  /// @throws StatusException if the input is not an object or is truncated
   OptionalInt next(ByteBuffer body, boolean isEnd) throws StatusException {
     while (seenBytes < body.limit()) {
       byte next = body.get(seenBytes++);
@@ -42,7 +42,7 @@ final class JsonObjects {
     return OptionalInt.empty();
   }
 
-  /// Looks at a byte outside of texts.
+  /// Processes a byte outside of a string.
   private boolean endsObject(byte next) {
     switch (next) {
       case '"' -> isText = true;

@@ -23,25 +23,24 @@ import java.nio.charset.StandardCharsets;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/// Converts a request from JSON to protobuf (spec/api.md §6), with the rules of protobuf's own
-/// parser.
+/// Transcodes a request from JSON to protobuf, following the rules of protobuf's JSON parser
+/// (spec/api.md §6).
 ///
-/// It writes the bytes of the message while it reads, and makes no objects for what the JSON
-/// contains. Otherwise anybody could fill the heap with a few MiB of empty brackets, because JSON
-/// has to be read before the server knows who has sent it.
+/// It emits wire-format bytes while parsing and builds no object tree. JSON is parsed before the
+/// client is authenticated, so a tree would let anyone exhaust the heap with a few MiB of empty
+/// brackets.
 final class RequestReader {
-  /// How deep brackets may be nested. The deepest transaction that the server accepts has less than
-  /// 400 of them.
+  /// The maximum nesting depth. The deepest valid transaction needs fewer than 400 levels.
   private static final int MAX_DEPTH = 512;
 
-  /// The longest text, such as a name or a URL. Bytes may be longer, because they are decoded while
-  /// they are read.
+  /// The maximum length of a string, such as a name or a URL. Bytes fields can be longer because
+  /// they are decoded incrementally.
   private static final int MAX_TEXT_CHARS = 256 << 10;
 
-  /// Far more than a number needs. Longer ones take time to convert.
+  /// Far more than any valid number needs. Longer numbers are expensive to parse.
   private static final int MAX_NUMBER_CHARS = 100;
 
-  /// JSON's syntax of numbers, which also applies inside quotes. [BigDecimal] accepts more.
+  /// JSON number syntax, which also applies to quoted numbers. [BigDecimal] is more lenient.
   private static final Pattern NUMBER =
       Pattern.compile("-?(?:0|[1-9][0-9]*)(?:\\.[0-9]+)?(?:[eE][+-]?[0-9]+)?");
 
@@ -52,7 +51,7 @@ final class RequestReader {
                   .maxNestingDepth(MAX_DEPTH)
                   .maxStringLength(MAX_TEXT_CHARS)
                   .build())
-          .disable(JsonFactory.Feature.INTERN_FIELD_NAMES) // there may be any number of names
+          .disable(JsonFactory.Feature.INTERN_FIELD_NAMES) // field names are unbounded
           .build();
 
   private static final String LETTERS_AND_DIGITS =
@@ -72,7 +71,7 @@ final class RequestReader {
     this.maxBytes = maxBytes;
   }
 
-  /// Returns a variant that accepts texts with and without padding.
+  /// Returns a variant that accepts both padded and unpadded input.
   private static Base64Variant base64(String lastTwo) {
     return new Base64Variant("Base64", LETTERS_AND_DIGITS + lastTwo, true, '=', Integer.MAX_VALUE)
         .withPaddingAllowed();
@@ -81,8 +80,9 @@ final class RequestReader {
   /// Returns the encoded request.
   ///
   /// @param object a JSON object
-  /// @param maxBytes the length that the encoded request may have
-  /// @throws StatusException if it is no valid JSON, no request of this type, or too long
+  /// @param maxBytes the maximum size of the encoded request
+  /// @throws StatusException if the JSON is malformed, does not match the request type, or is too
+  ///   large
   static ByteArrayInputStream read(ByteBuffer object, Descriptor type, int maxBytes)
       throws StatusException {
     try (JsonParser json = JSON.createParser(UnsafeByteOperations.unsafeWrap(object).newInput())) {
@@ -92,15 +92,15 @@ final class RequestReader {
       return reader.request.encoded();
     } catch (JsonProcessingException e) {
       throw GatewayErrors.malformed(e.getOriginalMessage());
-    } catch (IOException ex) { // memory has no other failures
+    } catch (IOException ex) { // the only possible failure for in-memory input
       throw GatewayErrors.malformed("the JSON is not in UTF-8");
     }
   }
 
-  /// Reads the object that has just begun. Ignores unknown fields.
+  /// Reads the object at the current token, ignoring unknown fields.
   private void message(Descriptor type) throws IOException, StatusException {
     expect(JsonToken.START_OBJECT, type.getName());
-    long given = 0; // a bit for each field
+    long given = 0; // one bit per field
     while (json.nextToken() != JsonToken.END_OBJECT) {
       String name = json.currentName();
       FieldDescriptor field = field(type, name);
@@ -110,7 +110,8 @@ final class RequestReader {
       }
       long bit = 1L << place(field).getIndex();
       if ((given & bit) != 0) {
-        throw GatewayErrors.malformed(name + " is given twice, or excludes another field");
+        throw GatewayErrors.malformed(
+            name + " is a duplicate or conflicts with another oneof field");
       }
       given |= bit;
       if (field.isRepeated()) {
@@ -134,7 +135,7 @@ final class RequestReader {
     return GatewayErrors.malformed("invalid value for " + name);
   }
 
-  /// Finds a field by its name in the proto file, or by the same in lowerCamelCase.
+  /// Finds a field by its proto name or its lowerCamelCase JSON name.
   private static @Nullable FieldDescriptor field(Descriptor type, String name) {
     FieldDescriptor exact = type.findFieldByName(name);
     if (exact != null) {
@@ -148,7 +149,7 @@ final class RequestReader {
     return null;
   }
 
-  /// Returns the field itself, or the first of those of which only one can be given.
+  /// Returns the first field of the enclosing oneof, or the field itself if it is not in one.
   private static FieldDescriptor place(FieldDescriptor field) {
     OneofDescriptor choice = field.getContainingOneof();
     return choice == null ? field : choice.getField(0);
@@ -186,7 +187,7 @@ final class RequestReader {
       case UINT64 -> request.number(number, integer(field, 0, 0x1p64));
       case ENUM -> choice(field);
       case DOUBLE, FLOAT, FIXED32, FIXED64, GROUP, SFIXED32, SFIXED64, SINT32, SINT64 ->
-          throw new IllegalArgumentException("no request has such a field: " + field);
+          throw new IllegalArgumentException("unsupported field type in request: " + field);
     }
     if (request.size() > maxBytes) {
       throw Status.RESOURCE_EXHAUSTED
@@ -195,11 +196,11 @@ final class RequestReader {
     }
   }
 
-  /// Decodes a text in either form of Base64. Jackson has to know which one it is, and would ignore
-  /// spaces.
+  /// Decodes standard or URL-safe Base64. The input is scanned first, because Jackson needs to know
+  /// the variant and would ignore whitespace.
   private void decode(FieldDescriptor field) throws IOException, StatusException {
     Base64Variant variant = BASE64;
-    int at = (int) json.currentTokenLocation().getByteOffset() + 1; // after the quotation mark
+    int at = (int) json.currentTokenLocation().getByteOffset() + 1; // skip the opening quote
     for (byte next = object.get(at); next != '"'; next = object.get(++at)) {
       if (next <= ' ') {
         throw invalid(field.getName());
@@ -215,7 +216,7 @@ final class RequestReader {
     }
   }
 
-  /// Writes an enum, which is given by its name or number. An unknown name counts as missing.
+  /// Writes an enum given by name or number. An unknown name is treated as unset.
   private void choice(FieldDescriptor field) throws IOException, StatusException {
     if (json.currentToken() != JsonToken.VALUE_STRING) {
       request.number(field.getNumber(), integer(field, -0x1p31, 0x1p31));
@@ -227,8 +228,8 @@ final class RequestReader {
     }
   }
 
-  /// Reads an integer from `least` up to, but not including `end`. It may be a text, because
-  /// JavaScript's numbers have only 53 bits, and may have the form 1.0 or 1e3.
+  /// Reads an integer in `[least, end)`. It can be quoted, because JavaScript numbers have only 53
+  /// bits of precision, and can be written as 1.0 or 1e3.
   private long integer(FieldDescriptor field, double least, double end)
       throws IOException, StatusException {
     if (!json.currentToken().isNumeric()) {
@@ -249,14 +250,14 @@ final class RequestReader {
         || value.compareTo(new BigDecimal(end)) >= 0) {
       throw invalid(field.getName());
     }
-    return value.toBigInteger().longValue(); // the bits are the same with and without a sign
+    return value.toBigInteger().longValue(); // signed and unsigned values have the same bits
   }
 
-  /// The protobuf message that is being written.
+  /// The protobuf message being written.
   ///
-  /// The length of what is inside of it comes before that, but is known only after it. So [#begin]
-  /// leaves room for the longest length, and [#end] fills it: a protobuf number may have more bytes
-  /// than it needs.
+  /// A length prefix is not known until its contents have been written, so [#begin] reserves space
+  /// for the longest one and [#end] backfills it. Protobuf allows varints to be longer than
+  /// necessary.
   private static final class Encoding extends ByteArrayOutputStream {
     private static final int VARINT = 0;
     private static final int LENGTH_DELIMITED = 2;
@@ -266,15 +267,15 @@ final class RequestReader {
       super(expectedBytes);
     }
 
-    /// Adds a field with a number, a boolean or an enum.
+    /// Writes a varint field: an integer, boolean or enum.
     void number(int field, long value) {
       varint(((long) field << 3) | VARINT);
       varint(value);
     }
 
-    /// Begins a field with a text, bytes, or a message. What is written next belongs to it.
+    /// Starts a length-delimited field. Subsequent writes form its contents.
     ///
-    /// @return where it begins, for [#end]
+    /// @return the start offset, to be passed to [#end]
     int begin(int field) {
       varint(((long) field << 3) | LENGTH_DELIMITED);
       writeBytes(new byte[LENGTH_BYTES]);
@@ -303,7 +304,7 @@ final class RequestReader {
     }
   }
 
-  /// Tells its length, so that a message that is too long is not copied before it is refused.
+  /// Exposes its length so that an oversized message is rejected without being copied.
   private static final class Encoded extends ByteArrayInputStream implements KnownLength {
     Encoded(byte[] bytes, int length) {
       super(bytes, 0, length);

@@ -1,10 +1,11 @@
-/// JSON over HTTP: the client API for programs that have no gRPC (spec/api.md §6, decision 29).
+/// The JSON gateway, which exposes the client API over HTTP for clients without gRPC (spec/api.md
+/// §6, decision 29).
 ///
-/// [Gateway] finds the method for a path and starts a [GatewayCall]. To the service this is a call
-/// like all others, and it has passed the same interceptors. [RequestReader] converts its requests,
-/// and [Answers] sends its answers as fast as the client reads them.
+/// [Gateway] maps a path to a method and starts a [GatewayCall], which passes through the same
+/// interceptors and looks to the service like any other call. [RequestReader] transcodes the
+/// requests, and [Answers] writes the responses with backpressure.
 ///
-/// The event loop of the connection owns everything that belongs to a call.
+/// All per-call state is confined to the connection's event loop.
 @NullMarked
 package io.kvorum.server.gateway;
 

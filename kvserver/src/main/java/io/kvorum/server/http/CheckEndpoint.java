@@ -11,14 +11,14 @@ import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
-/// `/livez` or `/readyz`: a list of named checks. Each check also has a path of its own
-/// (spec/operations.md §2.2).
+/// Serves `/livez` or `/readyz` by running a list of named checks. Each check is also exposed at
+/// its own subpath (spec/operations.md §2.2).
 final class CheckEndpoint implements HttpExchange.Handler {
   private final String path;
   private final List<Check> checks;
   private final BiConsumer<String, Boolean> listener;
 
-  /// One named check. Its outcome is a problem, or empty if there is none.
+  /// A named check. It reports an error message, or empty on success.
   record Check(String name, Consumer<Consumer<Optional<String>>> run) {}
 
   CheckEndpoint(String path, List<Check> checks, BiConsumer<String, Boolean> listener) {
@@ -58,8 +58,7 @@ final class CheckEndpoint implements HttpExchange.Handler {
     return probes.isLearner() ? Optional.of("not supported for learner") : Optional.empty();
   }
 
-  /// Returns the path of all checks, with and without a slash at its end, and the paths of the
-  /// single checks.
+  /// Returns the base path, with and without a trailing slash, and the subpath of each check.
   List<String> paths() {
     List<String> paths = new ArrayList<>(List.of(path, path + "/"));
     checks.forEach(check -> paths.add(path + "/" + check.name()));
@@ -80,7 +79,7 @@ final class CheckEndpoint implements HttpExchange.Handler {
     new Round(asked, request.query().containsKey("verbose"), exchange).start();
   }
 
-  /// The checks of one request, which may end on several threads.
+  /// Aggregates the checks for one request, which can complete on different threads.
   private final class Round {
     private final List<Check> asked;
     private final boolean verbose;

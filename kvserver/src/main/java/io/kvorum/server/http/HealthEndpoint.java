@@ -7,14 +7,14 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 
-/// `/health`: one answer for load balancers and old probes (spec/operations.md §2.1). It checks the
-/// alarms first, then whether there is a leader, and then a read. `?serializable=true` leaves out
-/// the leader, and `?exclude=NOSPACE` an alarm.
+/// Serves `/health`, a single status for load balancers and legacy probes (spec/operations.md
+/// §2.1). Checks for alarms, then for a leader, and then performs a read. `?serializable=true`
+/// skips the leader check, and `?exclude=NOSPACE` ignores that alarm.
 final class HealthEndpoint implements HttpExchange.Handler {
   private final HealthProbes probes;
   private final Consumer<Boolean> outcomes;
 
-  /// @param outcomes receives whether each answer was healthy
+  /// @param outcomes notified of whether each response was healthy
   HealthEndpoint(HealthProbes probes, Consumer<Boolean> outcomes) {
     this.probes = probes;
     this.outcomes = outcomes;

@@ -4,25 +4,25 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 
-/// Answers questions about the health of a member. Any thread may call it, and it never blocks.
+/// Probes the health of a member. Thread-safe and non-blocking.
 interface HealthProbes {
-  /// Returns the types of the alarms that are raised anywhere in the cluster, such as `NOSPACE`.
+  /// Returns the types of all active alarms in the cluster, such as `NOSPACE`.
   List<String> alarms();
 
   boolean hasLeader();
 
   boolean isLearner();
 
-  /// Describes the stall if a write to the disk has outlasted the election timeout.
+  /// Returns an error if a disk write has been stalled for longer than the election timeout.
   Optional<String> diskReadinessProblem();
 
-  /// Describes the stall if it is long enough to justify a restart.
+  /// Returns an error if the disk has been stalled long enough to warrant a restart.
   Optional<String> diskLivenessProblem();
 
-  /// Reads a key from this member's own state. The outcome is a problem, or empty if there is none.
+  /// Performs a serializable read. Reports an error message, or empty on success.
   void readLocally(Consumer<Optional<String>> outcome);
 
-  /// Reads a key after the leader has confirmed that this member is up to date. Fails within the
-  /// request timeout, and immediately if the disk is stalled.
+  /// Performs a linearizable read. Fails within the request timeout, or immediately if the disk is
+  /// stalled.
   void readLinearizably(Consumer<Optional<String>> outcome);
 }

@@ -15,24 +15,24 @@ import java.util.TreeMap;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 
-/// The HTTP side of a client port: `/health`, `/livez`, `/readyz`, `/version`, `/metrics`,
+/// Routes HTTP requests on a client port: `/health`, `/livez`, `/readyz`, `/version`, `/metrics`,
 /// `/debug/vars`, and the JSON gateway (spec/operations.md §2).
 public final class HttpEndpoints implements HttpExchange.Handler {
   private final MemberConfig.HttpAccess access;
   private final Map<String, HttpExchange.Handler> byPath;
   private final Optional<Gateway> gateway;
 
-  /// Supplies the texts that some of the endpoints answer with.
+  /// Supplies the response bodies of the informational endpoints.
   ///
   /// @param versionJson the body of `/version`
   /// @param variablesJson the body of `/debug/vars`
   public record Facts(
       Supplier<String> versionJson, Supplier<String> variablesJson, Supplier<String> metricsText) {}
 
-  /// The endpoints of a client URL.
+  /// Creates the endpoints for a client URL.
   ///
-  /// @param gateway empty if the API is served only by gRPC
-  /// @param renderers runs the tasks that write metrics; it must not be an event loop
+  /// @param gateway empty if the API is served only over gRPC
+  /// @param renderers the executor that renders metrics; must not be an event loop
   public HttpEndpoints(
       MemberConfig.HttpAccess access,
       HealthProbes probes,
@@ -62,7 +62,7 @@ public final class HttpEndpoints implements HttpExchange.Handler {
     this.gateway = gateway;
   }
 
-  /// Returns the endpoints of a metrics URL, which serves only metrics and health
+  /// Returns the endpoints for a metrics URL, which serves only metrics and health
   /// (spec/operations.md §2).
   public static HttpEndpoints ofMetricsUrl(HttpEndpoints clientUrl) {
     Map<String, HttpExchange.Handler> some = new TreeMap<>(clientUrl.byPath);
@@ -84,7 +84,7 @@ public final class HttpEndpoints implements HttpExchange.Handler {
       exchange.send(new HttpAnswer(200, List.of(), ByteString.EMPTY));
     } else if (crossOrigin.isEmpty()
         && request.wantsWebSocket()
-        && request.header("origin").isPresent()) { // browsers do not look at the headers then
+        && request.header("origin").isPresent()) { // browsers ignore CORS headers for WebSockets
       exchange.send(HttpAnswer.text(403, "this origin may not open WebSockets (--cors)\n"));
     } else if (gateway.isPresent() && Gateway.owns(request.path())) {
       gateway.get().handle(exchange);

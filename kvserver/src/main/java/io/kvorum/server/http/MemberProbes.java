@@ -18,7 +18,7 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/// Answers health checks from the member's own state.
+/// Implements the health probes against the member's local state.
 public record MemberProbes(
     MvccStore store,
     MemberStanding standing,
@@ -69,7 +69,7 @@ public record MemberProbes(
   public void readLinearizably(Consumer<Optional<String>> outcome) {
     Optional<String> stall = disk.readinessProblem();
     if (stall.isPresent()) {
-      outcome.accept(stall); // the read would outlast the timeout of the probe
+      outcome.accept(stall); // the read would block past the probe timeout
       return;
     }
     reads.whenReady(

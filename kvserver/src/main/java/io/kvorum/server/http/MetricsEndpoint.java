@@ -17,9 +17,9 @@ import java.util.function.IntConsumer;
 import java.util.function.Supplier;
 import java.util.zip.GZIPOutputStream;
 
-/// `/metrics`: the metrics in Prometheus's text format, compressed for clients that accept that.
-/// Writing a thousand meters takes milliseconds, so it is done outside the event loops. The scrapes
-/// that arrive meanwhile share the next rendering, so a flood of them locks nobody out.
+/// Serves `/metrics` in the Prometheus text format, gzipped if the client accepts it. Rendering
+/// takes milliseconds, so it runs off the event loops. Scrapes that arrive in the meantime are
+/// coalesced into the next rendering, so a flood of them cannot starve other scrapers.
 final class MetricsEndpoint implements HttpExchange.Handler {
   private static final Header TYPE =
       new Header("content-type", "text/plain; version=0.0.4; charset=utf-8");
@@ -30,7 +30,7 @@ final class MetricsEndpoint implements HttpExchange.Handler {
   private final BlockingQueue<HttpExchange> waiting = new LinkedBlockingQueue<>();
   private final AtomicBoolean isRendering = new AtomicBoolean();
 
-  /// @param statuses receives the HTTP status of every answer
+  /// @param statuses notified of the HTTP status of each response
   MetricsEndpoint(Supplier<String> text, Executor renderers, IntConsumer statuses) {
     this.text = text;
     this.renderers = renderers;
@@ -81,7 +81,7 @@ final class MetricsEndpoint implements HttpExchange.Handler {
     try (OutputStream out = new GZIPOutputStream(compressed)) {
       body.writeTo(out);
     } catch (IOException e) {
-      throw new UncheckedIOException(e); // a write to memory does not fail
+      throw new UncheckedIOException(e); // in-memory writes cannot fail
     }
     return compressed.toByteString();
   }

@@ -3,10 +3,9 @@ package io.kvorum.server.kv;
 import io.grpc.MethodDescriptor;
 import java.io.InputStream;
 
-/// The answer to a call whose answers can be large: either a message object, or the encoded bytes
-/// of such a message.
+/// A potentially large response: either a message object or its encoded bytes.
 ///
-/// @param <M> the message type that the client reads
+/// @param <M> the message type seen by the client
 
 sealed interface Answer<M> {
   record Whole<M>(M message) implements Answer<M> {}
@@ -14,7 +13,7 @@ sealed interface Answer<M> {
   /// The bytes can be sent only once.
   record Large<M>(LargeAnswer bytes) implements Answer<M> {}
 
-  /// Encodes both forms of answers. The client receives the same bytes in either case.
+  /// Marshals both variants to identical bytes.
   record Marshaller<M>(MethodDescriptor.Marshaller<M> messages)
       implements MethodDescriptor.Marshaller<Answer<M>> {
 

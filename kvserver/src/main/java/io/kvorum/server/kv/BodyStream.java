@@ -6,10 +6,9 @@ import java.util.Arrays;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 
-/// Writes a large message directly to the HTTP/2 stream of its call, as fast as the client reads
-/// it. One slice is filled while the previous one is being sent. The writing thread blocks until
-/// the client has taken a slice, so it must not be an event loop. Throws [CallGone] if the call has
-/// ended.
+/// Writes a large message directly to a call's HTTP/2 stream, subject to flow control.
+/// Double-buffered: one slice is filled while the previous one is sent. Writes block, so they must
+/// not run on an event loop. Throws [CallGone] if the call has closed.
 final class BodyStream extends OutputStream {
   private static final int SLICE_BYTES = 256 << 10;
 
@@ -61,7 +60,7 @@ final class BodyStream extends OutputStream {
     }
   }
 
-  /// Sends the rest and waits until the client has taken everything.
+  /// Sends any buffered bytes and blocks until all writes have completed.
   @Override
   public void flush() {
     if (filled > 0) {

@@ -1,8 +1,8 @@
 package io.kvorum.server.kv;
 
-/// Stops a long read because its call has ended. It has no stack trace.
+/// Aborts a long read whose call has closed. Has no stack trace.
 final class CallGone extends RuntimeException {
   CallGone() {
-    super("the client has gone", null, false, false);
+    super("the call is closed", null, false, false);
   }
 }

@@ -16,9 +16,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 
-/// Serves compaction requests (etcd API: KV.Compact). A request for a physical compaction is
-/// answered after this member has removed the compacted data, even if its revision had already been
-/// compacted.
+/// Serves compaction requests (etcd API: KV.Compact). A physical compaction completes only after
+/// this member has deleted the compacted data, even if the revision was already compacted.
 public final class Compactions {
   private static final Status REMOVAL_FAILED =
       Status.INTERNAL.withDescription("kvorum: compacted data could not be removed");
@@ -28,8 +27,8 @@ public final class Compactions {
   private final EventLoops loops;
   private final Supplier<CompletableFuture<Void>> removal;
 
-  /// @param removal starts the removal of the data up to the compacted revision, or joins the
-  ///   removal that is running
+  /// @param removal starts deleting data up to the compacted revision, or joins a deletion in
+  ///   progress
   public Compactions(
       Writes writes,
       ResponseHeaders headers,

@@ -10,13 +10,13 @@ import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
 
-/// The pairs that one read has found, encoded as they will be in the answer. They are kept while
-/// the read determines the size of the answer, so no range need be read again to send it. If no
-/// buffer is free, all pairs are dropped, and only their size is still counted.
+/// Buffers a read's key-values in wire format during the sizing pass, so that the response can be
+/// sent without a second scan. If the pool is exhausted, the key-values are discarded and only
+/// their size is tracked.
 ///
-/// Used by one thread at a time. [PinnedRead] closes it.
+/// Not thread-safe. Closed by [PinnedRead].
 final class KeptPairs implements AutoCloseable {
-  /// Larger values are not copied through the encoder's own buffer.
+  /// Larger values bypass the encoder's internal buffer.
   private static final int ENCODER_BYTES = 1 << 10;
 
   private final PairBuffers source;
@@ -37,17 +37,17 @@ final class KeptPairs implements AutoCloseable {
     } catch (IOException e) {
       throw new UncheckedIOException("writing to memory failed", e);
     }
-    // The encoder counts in an `int`. The difference is correct even after that has overflowed.
+    // The encoder's counter is an `int`, but the difference is correct even after it overflows.
     sizeBytes += encoder.getTotalBytesWritten() - before;
   }
 
-  /// The encoded size of all pairs that were added, including dropped ones.
+  /// Returns the encoded size of all added key-values, including discarded ones.
   long sizeBytes() {
     return sizeBytes;
   }
 
-  /// Whether no pairs were dropped. Ask only after all pairs have been added, because there may be
-  /// no buffer for the last ones.
+  /// Returns whether all key-values were retained. Call only after the last one is added, because
+  /// the pool can run out at any point.
   boolean isWhole() {
     try {
       encoder.flush();
@@ -57,9 +57,9 @@ final class KeptPairs implements AutoCloseable {
     return whole;
   }
 
-  /// Writes the pairs that were added between two values of [#sizeBytes()].
+  /// Writes the key-values added between two values of [#sizeBytes()].
   void writeTo(CodedOutputStream out, long from, long to) throws IOException {
-    Invariant.check(isWhole(), "the pairs up to byte %d were dropped", to);
+    Invariant.check(isWhole(), "key-values up to byte %d were discarded", to);
     long position = from;
     while (position < to) {
       int offset = offset(position);
@@ -73,7 +73,7 @@ final class KeptPairs implements AutoCloseable {
     return (int) (position % PairBuffers.BUFFER_BYTES);
   }
 
-  /// Drops the pairs. Further calls do nothing.
+  /// Discards the key-values. Idempotent.
   @Override
   public void close() {
     whole = false;
@@ -81,7 +81,7 @@ final class KeptPairs implements AutoCloseable {
     buffers.clear();
   }
 
-  /// Stores the output of the encoder in the buffers.
+  /// Appends the encoder's output to the pooled buffers.
   private final class Storing extends OutputStream {
     private long stored;
 

@@ -16,8 +16,8 @@ import java.util.List;
 import java.util.function.Function;
 import java.util.function.IntConsumer;
 
-/// Serves the reads of [KvService]. Serializable reads use the local state immediately.
-/// Linearizable reads wait for [ConfirmedReads] first.
+/// Serves reads for [KvService]. Serializable reads run immediately against local state;
+/// linearizable reads first wait on [ConfirmedReads].
 public final class KvReads {
   private final ConfirmedReads confirmed;
   private final RangeReads ranges;
@@ -62,8 +62,8 @@ public final class KvReads {
     }
   }
 
-  /// Answers an applied command whose response still lacks pairs. Reads the pairs first; `fill`
-  /// adds them to the response.
+  /// Responds to an applied command whose key-values were deferred. Reads them first, then merges
+  /// them into the response with `fill`.
   public <M extends MessageLite> void answerLate(
       List<LateRead> late, Reply<Answer<M>> reply, Function<LateFilling, M> fill) {
     lateAnswers.answer(late, reply, fill);

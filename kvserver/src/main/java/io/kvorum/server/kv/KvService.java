@@ -32,10 +32,10 @@ import io.kvorum.server.rpc.Writes;
 import java.util.Optional;
 import java.util.function.BiFunction;
 
-/// Serves etcd's KV API (spec/api.md §3.1, §3.2). Each method validates its request. Writes are
-/// then proposed through [Writes], and reads are passed to [KvReads].
+/// Serves etcd's KV API (spec/api.md §3.1, §3.2). Each method validates its request, then proposes
+/// writes through [Writes] or delegates reads to [KvReads].
 ///
-/// The service does not extend the generated base class, because that cannot send a [LargeAnswer].
+/// Does not extend the generated base class, which cannot send a [LargeAnswer].
 public final class KvService implements BindableService {
   private static final MethodDescriptor<RangeRequest, Answer<RangeResponse>> RANGE =
       sentWhileMade(withLargeAnswers(KVGrpc.getRangeMethod()));
@@ -90,9 +90,9 @@ public final class KvService implements BindableService {
         .build();
   }
 
-  /// Declares a unary method as a streaming method. gRPC holds back the answer of a unary method
-  /// until the call ends, even if the answer is still being made. Both kinds of methods look the
-  /// same on the wire.
+  /// Registers a unary method as server-streaming. gRPC buffers a unary response until the call
+  /// closes, which prevents sending it incrementally. The two method types are identical on the
+  /// wire.
   private static <Q, A> MethodDescriptor<Q, A> sentWhileMade(MethodDescriptor<Q, A> method) {
     return method.toBuilder().setType(MethodDescriptor.MethodType.SERVER_STREAMING).build();
   }
@@ -166,7 +166,7 @@ public final class KvService implements BindableService {
         });
   }
 
-  /// Answers a write. If its response still lacks pairs, they are read first.
+  /// Responds to a write, first running any deferred reads that the response needs.
   private <M extends MessageLite> void answer(
       ApplyResult.Applied applied,
       M response,

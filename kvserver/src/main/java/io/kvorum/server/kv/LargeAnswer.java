@@ -18,21 +18,20 @@ import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// One large message that is encoded while it is sent. gRPC asks for its length and then lets it
-/// write its bytes directly into the transport's buffers, so they exist only once. Even larger
-/// messages bypass gRPC: [#sendTo] writes them to the HTTP/2 stream piece by piece. Used by one
-/// thread.
+/// A large message that is encoded as it is sent. gRPC queries its length and then drains it
+/// directly into the transport's buffers, avoiding an intermediate copy. Even larger messages
+/// bypass gRPC: [#sendTo] streams them to HTTP/2 in chunks. Not thread-safe.
 final class LargeAnswer extends InputStream implements KnownLength, Drainable {
-  /// Larger byte arrays, such as kept pairs, are not copied through this buffer.
+  /// Larger arrays, such as buffered key-values, bypass this buffer.
   private static final int BUFFER_BYTES = 4 << 10;
 
-  /// A part of a large answer. Its length is known before its bytes are written.
+  /// A segment of the response whose length is known before it is written.
   sealed interface Part {
     long sizeBytes();
 
     void writeTo(CodedOutputStream out) throws IOException;
 
-    /// Bytes that exist beforehand: headers, counts, the frame around nested answers.
+    /// Pre-encoded bytes: headers, counts and the framing of nested responses.
     record Fixed(ByteString bytes) implements Part {
       @Override
       public long sizeBytes() {
@@ -45,7 +44,7 @@ final class LargeAnswer extends InputStream implements KnownLength, Drainable {
       }
     }
 
-    /// Pairs of one `RangeResponse` that were kept when the answer was sized.
+    /// Key-values of one `RangeResponse` that were buffered during the sizing pass.
     record Kept(KeptPairs pairs, long from, long to) implements Part {
       @Override
       public long sizeBytes() {
@@ -58,11 +57,11 @@ final class LargeAnswer extends InputStream implements KnownLength, Drainable {
       }
     }
 
-    /// Pairs of one `RangeResponse` that are read from the store while they are written.
+    /// Key-values of one `RangeResponse` that are read from the store as they are written.
     ///
-    /// @param nextPairs returns the next few pairs, and an empty list at the end
+    /// @param nextPairs returns the next batch, or an empty list when exhausted
     record Pairs(long sizeBytes, Supplier<List<KeyValue>> nextPairs) implements Part {
-      /// Returns a part for pairs that are read in one piece.
+      /// Returns a segment for key-values that are read in a single batch.
       static Pairs of(long sizeBytes, Supplier<List<KeyValue>> pairs) {
         Iterator<Supplier<List<KeyValue>>> once = List.of(pairs, List::<KeyValue>of).iterator();
         return new Pairs(sizeBytes, () -> once.next().get());
@@ -87,8 +86,7 @@ final class LargeAnswer extends InputStream implements KnownLength, Drainable {
   /// Set only if an in-process transport reads this stream instead of draining it.
   private @Nullable InputStream bytes;
 
-  /// Creates a message from these parts. Together they must not exceed the largest gRPC message (2
-  /// GiB - 1).
+  /// Creates a message from segments. Their total size must not exceed gRPC's maximum (2 GiB - 1).
   LargeAnswer(List<Part> parts) {
     this(parts, Math.toIntExact(parts.stream().mapToLong(Part::sizeBytes).sum()));
   }
@@ -98,7 +96,7 @@ final class LargeAnswer extends InputStream implements KnownLength, Drainable {
     this.sizeBytes = sizeBytes;
   }
 
-  /// Returns a message that tells gRPC the length of this one but writes no bytes.
+  /// Returns a placeholder that reports this message's length to gRPC but writes no bytes.
   LargeAnswer announcement() {
     return new LargeAnswer(List.of(), sizeBytes);
   }
@@ -108,19 +106,19 @@ final class LargeAnswer extends InputStream implements KnownLength, Drainable {
     return bytes == null ? sizeBytes : bytes.available();
   }
 
-  /// Writes the bytes directly to the HTTP/2 stream, as fast as the client takes them. Throws
-  /// [CallGone] if the call has ended.
+  /// Writes the message directly to the HTTP/2 stream, subject to flow control. Throws [CallGone]
+  /// if the call has closed.
   void sendTo(CallStream body) {
     BodyStream stream = new BodyStream(body);
     try {
       writeTo(CodedOutputStream.newInstance(stream, BUFFER_BYTES));
     } catch (IOException e) {
-      throw new UncheckedIOException("this stream throws none", e);
+      throw new UncheckedIOException("unexpected I/O error", e);
     }
     stream.flush();
   }
 
-  /// Returns the encoded message in one piece.
+  /// Returns the entire encoded message.
   ByteString toByteString() throws IOException {
     byte[] whole = new byte[sizeBytes];
     writeTo(CodedOutputStream.newInstance(whole));
@@ -139,7 +137,7 @@ final class LargeAnswer extends InputStream implements KnownLength, Drainable {
       part.writeTo(out);
       Invariant.check(
           out.getTotalBytesWritten() - before == part.sizeBytes(),
-          "an answer part of %d bytes was announced with %d",
+          "response segment has %d bytes, expected %d",
           out.getTotalBytesWritten() - before,
           part.sizeBytes());
     }

@@ -23,24 +23,24 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
-/// Runs reads on the [ReadThreads]. Each read pins one state of the store, and reserves memory
-/// before it builds a large response.
+/// Runs reads on the [ReadThreads]. Each read pins a snapshot of the store and reserves memory
+/// before building a large response.
 ///
 /// ```
 ///  size it (small pool) ──over its limit──▶ size it again (bulk pool)
 ///        ├─small─▶ respond ◀───────────────────small─┤
 ///        └─large─▶ wait for the budget ◀───────large─┘
-///                    ├─granted─▶ build and send (bulk pool) ─▶ sent or call ended: release
-///                    └─refused─▶ RESOURCE_EXHAUSTED
+///                    ├─granted──▶ build and send (bulk pool) ─▶ sent or closed: release
+///                    └─rejected─▶ RESOURCE_EXHAUSTED
 /// ```
 ///
-/// The cost of a read cannot be told from its request, so every read starts out as a small one.
+/// A read's cost cannot be predicted from the request, so every read starts on the small pool.
 ///
-/// The state stays pinned until the last byte of the response has been built. A second pass over
-/// the data therefore finds the same key-values as the sizing pass, even if a compaction has run.
-/// The budget limits how long a state stays pinned.
+/// The snapshot stays pinned until the response is fully built, so a second pass sees the same
+/// key-values as the sizing pass, even after a compaction. The budget bounds how long a snapshot
+/// stays pinned.
 public final class LargeReads {
-  /// Enough for a page of 500 small keys and the count that comes with it.
+  /// Enough for a page of 500 small keys and its count.
   private static final ReadLimit SMALL = new ReadLimit(ReadLimit.Tier.DISK, 3_000, 512 << 10, 256);
 
   private final AccessControl access;
@@ -48,7 +48,7 @@ public final class LargeReads {
   private final ReadBudget budget;
   private final PairBuffers buffers;
 
-  /// @param buffers hold the pairs that were found until they are sent
+  /// @param buffers holds scanned key-values until they are sent
   public LargeReads(
       AccessControl access, ReadThreads threads, ReadBudget budget, PairBuffers buffers) {
     this.access = access;
@@ -57,23 +57,23 @@ public final class LargeReads {
     this.buffers = buffers;
   }
 
-  /// A read whose response has a known size.
+  /// A read whose response size is known.
   ///
-  /// @param make builds the response from the pinned state
+  /// @param make builds the response from the pinned snapshot
   record Sized<A>(Size size, Supplier<A> make) {}
 
-  /// Pins the newest state for a short read on the calling thread; see [AccessControl#pin].
+  /// Pins the latest snapshot for a short read on the calling thread. See [AccessControl#pin].
   ReadTxn pin(RangeRequest request) {
     return access.pin(request);
   }
 
-  /// Pins the newest state and answers a range or a transaction from it, if the caller may read
-  /// that. `sizing` determines the size of the answer.
+  /// Pins the latest snapshot, authorizes a range or transaction, and serves it. `sizing` computes
+  /// the response size.
   <A> void answer(MessageLite request, Reply<A> reply, Function<PinnedRead, Sized<A>> sizing) {
     new Read<>(() -> access.pin(request), reply, sizing).start();
   }
 
-  /// Like [#answer], for a read that has been authorized already, or that `sizing` authorizes.
+  /// Like [#answer], but for a read that is already authorized or that `sizing` authorizes.
   <A> void answerAuthorized(Reply<A> reply, Function<PinnedRead, Sized<A>> sizing) {
     new Read<>(access::pinForAnswer, reply, sizing).start();
   }
@@ -90,7 +90,7 @@ public final class LargeReads {
       this.sizing = sizing;
     }
 
-    /// A call that has ended no longer pays for its request, so that must not be queued.
+    /// Skips canceled calls, whose requests are no longer charged and so must not be queued.
     void start() {
       if (!reply.isCancelled()) {
         execute(threads.small(), Optional.of(SMALL));
@@ -135,14 +135,14 @@ public final class LargeReads {
     }
   }
 
-  /// A client that is over its share waits for the budget even with small responses.
+  /// A client that exceeds its share needs a reservation even for small responses.
   private static boolean needsNoReservation(Size size) {
     return size.bytes() == 0
         || (Math.max(size.bytes(), size.heapBytes()) <= PinnedRead.SMALL_ANSWER_BYTES
             && CallAccount.current().connection().admits(size.bytes()));
   }
 
-  /// Runs a step of a read, and fails the call if the step is rejected.
+  /// Runs one step of a read and fails the call if the step is rejected.
   private static void failing(Reply<?> reply, Runnable step) {
     try {
       step.run();
@@ -151,23 +151,21 @@ public final class LargeReads {
     } catch (StatusRuntimeException refused) {
       reply.fail(refused.getStatus());
     } catch (CallGone e) {
-      // Nobody waits for the answer.
+      // The call is closed, so there is nothing to send.
     }
   }
 
-  /// One large answer, from the reservation of its memory to the end of its call. The pinned state
-  /// is closed when nothing more of the answer will be made. The memory is released when the call
-  /// has also ended. These events occur on different threads, so each thread learns from `state`
-  /// which of the two it must do.
+  /// Tracks a large response from reservation until its call closes. The snapshot is released when
+  /// building finishes, and the memory once the call has also closed. These events occur on
+  /// different threads, which coordinate through `state`.
   private final class LargeRead<A> implements ReadBudget.Holder {
     private enum State {
       WAITING,
       SENDING,
-      /// The call ended while the answer was being made. The thread that makes it releases the
+      /// The call closed while the response was being built. The building thread releases the
       /// memory.
       ENDED_WHILE_SENDING,
-      /// Nothing more will be made: the transport has the whole answer, or the call has failed or
-      /// ended.
+      /// Building is over: the transport has the full response, or the call has failed or closed.
       SENT
     }
 
@@ -190,7 +188,7 @@ public final class LargeReads {
       reply.whenEnded(() -> callEnded(reservation));
     }
 
-    /// Runs on the thread of whichever call has released the memory.
+    /// Runs on whichever thread released the memory.
     @Override
     public void granted(Reservation reservation) {
       Executor pool = isStreamed ? threads.streamed() : threads.bulk();
@@ -215,7 +213,7 @@ public final class LargeReads {
       reply.reset();
     }
 
-    /// Fails the call before its answer is made. [#callEnded] then releases the memory.
+    /// Fails the call before its response is built. [#callEnded] then releases the memory.
     private void refuse(Status status) {
       if (state.compareAndSet(State.WAITING, State.SENT)) {
         pinned.close();
@@ -237,7 +235,7 @@ public final class LargeReads {
       }
     }
 
-    @SuppressWarnings("unchecked") // the announcement has the same type as the response
+    @SuppressWarnings("unchecked") // the placeholder has the same type as the response
     private void respond() {
       A response = read.make().get();
       if (isStreamed && response instanceof Answer.Large<?>(var bytes)) {

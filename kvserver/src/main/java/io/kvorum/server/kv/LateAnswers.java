@@ -18,12 +18,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
 
-/// Completes the answers to applied commands that return too many pairs to read them during the
-/// apply ([LateRead]). [LargeReads] reads these pairs afterwards, as they were when the command
-/// ran, and reserves memory for them.
+/// Completes responses to applied commands that return too many key-values to read during apply
+/// ([LateRead]). [LargeReads] reads them afterward, as of the command's revision, and reserves
+/// memory for them.
 ///
-/// This can fail, because a compaction may remove the pairs first or there may be too little
-/// memory. The command has taken effect nevertheless.
+/// This can fail if a compaction removes the key-values first or memory is short. The command has
+/// taken effect regardless.
 final class LateAnswers {
   private final LargeReads reads;
 
@@ -31,7 +31,7 @@ final class LateAnswers {
     this.reads = reads;
   }
 
-  /// Reads the pairs and answers the call with the message that `fill` creates from them.
+  /// Reads the key-values and responds with the message that `fill` builds from them.
   <M extends MessageLite> void answer(
       List<LateRead> late, Reply<Answer<M>> reply, Function<LateFilling, M> fill) {
     reply.tookEffect();
@@ -57,7 +57,7 @@ final class LateAnswers {
     return found;
   }
 
-  /// Returns the answer as a message. Its pairs share the bytes from which they were parsed.
+  /// Converts the result to a message whose key-values alias the encoded bytes.
   private static RangeResponse message(RangeAnswer answer) {
     LargeAnswer bytes =
         new LargeAnswer(RangeReads.parts(ResponseHeader.getDefaultInstance(), answer));

@@ -13,13 +13,13 @@ import io.kvorum.server.rpc.Reply;
 import java.util.List;
 import java.util.LongSummaryStatistics;
 
-/// Lists the keys of a lease for `LeaseTimeToLive`. There may be millions, so this is a read like a
-/// range: it is authorized first, scheduled by its cost, and charged to the read budget.
+/// Lists a lease's keys for `LeaseTimeToLive`. There can be millions, so this is treated like a
+/// range read: authorized, scheduled by cost, and charged to the read budget.
 public final class LeaseKeyReads {
   /// The tag and length of a key in the response.
   private static final int FRAMING_BYTES = 4;
 
-  /// The heap that a key takes as objects, beyond its bytes.
+  /// The per-key object overhead on the heap.
   private static final int KEY_OVERHEAD_BYTES = 64;
 
   private final AccessControl access;
@@ -30,8 +30,8 @@ public final class LeaseKeyReads {
     this.reads = reads;
   }
 
-  /// Sends `response` with the keys of its lease added, if the caller may read them all. If the
-  /// lease has been revoked in the meantime, the response says so instead.
+  /// Adds the lease's keys to `response` and sends it, provided that the caller can read all of
+  /// them. If the lease has since been revoked, the response reports that instead.
   public void addKeys(LeaseTimeToLiveResponse response, Reply<LeaseTimeToLiveResponse> reply) {
     reads.answerAuthorized(reply, read -> sized(read.state(), response));
   }

@@ -6,17 +6,16 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
 
-/// The buffers of [KeptPairs], shared by all reads.
+/// The buffer pool for [KeptPairs], shared by all reads.
 ///
-/// A buffer is allocated when it is first needed and then reused for ever. The buffers of a large
-/// answer live long enough to reach the old generation of the heap. If they became garbage there,
-/// the heap would grow to its limit.
+/// Buffers are allocated lazily and never freed. Those of a large response live long enough to be
+/// promoted, and discarding them in the old generation would grow the heap to its limit.
 ///
-/// Safe for any thread.
+/// Thread-safe.
 public final class PairBuffers {
   static final int BUFFER_BYTES = 64 << 10;
 
-  /// 16 MiB in total, which is enough for several answers of a few megabytes at a time.
+  /// 16 MiB in total, enough for several concurrent multi-megabyte responses.
   public static final int MAX_BUFFERS = 256;
 
   private final Object lock = new Object();
@@ -27,8 +26,8 @@ public final class PairBuffers {
   @GuardedBy("lock")
   private int lent;
 
-  /// Lends a buffer to the caller, who must give it back. Its content is arbitrary. Returns nothing
-  /// if all buffers are lent.
+  /// Acquires a buffer with undefined contents, or returns empty if the pool is exhausted. The
+  /// caller must release it.
   public Optional<byte[]> take() {
     synchronized (lock) {
       if (lent == MAX_BUFFERS) {

@@ -17,42 +17,39 @@ import java.util.PriorityQueue;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
-/// One read on one pinned state of the store. The state stays pinned until the last byte of the
-/// answer has been made.
+/// A read against a snapshot of the store, which stays pinned until the response is fully built.
 ///
-/// The first pass over the ranges of a request determines the size of the answer, so that memory
-/// can be reserved for it. A range in key order needs no second pass if all its pairs could be
-/// kept.
+/// A sizing pass over the requested ranges determines how much memory to reserve. A range in key
+/// order needs no second pass if all of its key-values could be buffered.
 final class PinnedRead implements AutoCloseable {
-  /// Answers up to this size are made immediately, without a reservation.
+  /// Responses up to this size are built immediately, without a reservation.
   static final int SMALL_ANSWER_BYTES = 256 << 10;
 
   private static final int CHUNK_ROWS = 512;
 
-  /// The heap that a key-value takes as objects, beyond its bytes.
+  /// The object overhead of a key-value on the heap.
   static final int PAIR_OVERHEAD_BYTES = 160;
 
-  /// How many of the largest pairs the sizing pass of a sorted range tracks one by one.
+  /// How many of the largest key-values are tracked individually when sizing a sorted range.
   private static final int MAX_TRACKED_PAIRS = 4_096;
 
-  /// The answer to a range, with a known size. Until it is made, it holds no keys or values other
-  /// than the kept ones.
+  /// A range whose response size is known. Until the response is built, it retains only the
+  /// buffered key-values.
   ///
-  /// @param size the most memory that is needed to make and send its pairs
-  /// @param rows the most pairs that it contains
-  /// @param answer makes the answer. If it is larger than [#SMALL_ANSWER_BYTES], its memory must be
-  ///   reserved first
+  /// @param size an upper bound on the memory needed to build and send the key-values
+  /// @param rows an upper bound on the number of key-values
+  /// @param answer builds the response. Above [#SMALL_ANSWER_BYTES], memory must be reserved first
   record SizedRange(Size size, long rows, Supplier<RangeAnswer> answer) {}
 
-  /// The pairs of an answer and the fields that follow them.
+  /// The key-values of a response and its trailing fields.
   record RangeAnswer(Part pairs, boolean more, long count) {}
 
   private final ReadTxn state;
   private final KeptPairs kept;
   private final BooleanSupplier gone;
 
-  /// @param kept stores the pairs that the read finds
-  /// @param gone tells whether the call has ended; asked before each chunk
+  /// @param kept buffers the scanned key-values
+  /// @param gone reports whether the call has closed; polled before each chunk
   PinnedRead(ReadTxn state, KeptPairs kept, BooleanSupplier gone) {
     this.state = state;
     this.kept = kept;
@@ -63,7 +60,7 @@ final class PinnedRead implements AutoCloseable {
     return state;
   }
 
-  /// Determines how large the answer to a range is. Throws [CallGone] if the call has ended.
+  /// Computes the response size for a range. Throws [CallGone] if the call has closed.
   SizedRange size(ReadPoint point, RangeQuery query) {
     if (query.projection() == Projection.COUNT_ONLY || query.range().isSingleKey()) {
       return sizeAtMostOne(point, query);
@@ -121,8 +118,8 @@ final class PinnedRead implements AutoCloseable {
     return new Part.Pairs(to - from, () -> next(again));
   }
 
-  /// Sizes a range that is not in key order, whose pairs must all be on the heap before the first
-  /// can be sent. With a limit, the size is that of the `limit` largest pairs.
+  /// Sizes a range that is not in key order, and so must be fully materialized before it is sent.
+  /// With a limit, assumes the `limit` largest key-values.
   private SizedRange sizeSorted(ReadPoint point, RangeQuery query) {
     RangeCursor cursor =
         point.cursor(
@@ -154,7 +151,7 @@ final class PinnedRead implements AutoCloseable {
     return new SizedRange(size, rows, () -> whole(point.range(query)));
   }
 
-  /// Throws [CallGone] if the call has ended.
+  /// Throws [CallGone] if the call has closed.
   void abortIfGone() {
     if (gone.getAsBoolean()) {
       throw new CallGone();
@@ -171,7 +168,7 @@ final class PinnedRead implements AutoCloseable {
     return new RangeAnswer(Part.Pairs.of(bytes, result::kvs), result.more(), result.count());
   }
 
-  /// Drops the kept pairs and unpins the state.
+  /// Discards the buffered key-values and releases the snapshot.
   @Override
   public void close() {
     kept.close();

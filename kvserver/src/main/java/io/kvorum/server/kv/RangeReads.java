@@ -24,11 +24,11 @@ import io.kvorum.server.rpc.ResponseHeaders;
 import java.util.List;
 import java.util.Optional;
 
-/// Runs unary range reads. Each is first tried on the event loop, because handing a short read to
-/// another thread costs more than the read itself. That attempt is aborted as soon as it would
-/// touch the disk or more than a few rows, and [LargeReads] takes over.
+/// Serves unary range reads. Each is first attempted inline on the event loop, because a thread
+/// handoff costs more than a short read. If the attempt would hit the disk or scan more than a few
+/// rows, it falls back to [LargeReads].
 final class RangeReads {
-  /// A connection with this many reads on other threads skips the attempt, which would likely fail.
+  /// A connection with this many offloaded reads skips the inline attempt, which would likely fail.
   private static final int MAX_PENDING_TASKS = 16;
 
   private final LargeReads reads;
@@ -58,7 +58,7 @@ final class RangeReads {
     reads.answer(request, reply, read -> sized(read, request));
   }
 
-  /// Returns the response if the read is short, and the client has room for it.
+  /// Returns the response if the read is short and fits in the client's memory share.
   private Optional<RangeResponse> quick(RangeQuery query, RangeRequest request) {
     ConnectionAccount connection = CallAccount.current().connection();
     if (connection.pendingTasks() >= MAX_PENDING_TASKS) {
@@ -89,7 +89,7 @@ final class RangeReads {
     return ApiRanges.answer(result).setHeader(header).build();
   }
 
-  /// Returns the parts of an encoded `RangeResponse`, with its fields in order.
+  /// Returns the segments of an encoded `RangeResponse`, in field order.
   static List<Part> parts(ResponseHeader header, RangeAnswer answer) {
     ByteString head = RangeResponse.newBuilder().setHeader(header).build().toByteString();
     ByteString tail =

@@ -26,8 +26,8 @@ import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 
-/// One range stream (etcd API: KV.RangeStream, spec/api.md §3.1): the answer to a range request in
-/// chunks, all at the revision of the first.
+/// Streams a range response in chunks, all read at the same revision (etcd API: KV.RangeStream,
+/// spec/api.md §3.1).
 ///
 /// ```
 ///   start ──▶ reading (on bulk pool)   ──chunk──▶ sending (event loop) ──last chunk──▶ done
@@ -35,12 +35,12 @@ import java.util.concurrent.RejectedExecutionException;
 ///                 └────────── client is ready ────────┘
 /// ```
 ///
-/// The stream reads one chunk at a time, and the next one only when the client is ready for it and
-/// the budget has room. Between two chunks it pins no state of the store, so a compaction can
-/// remove the revision that it reads. The stream then ends with the error `compacted`.
+/// The next chunk is read only when the client is ready and the budget has room. No snapshot is
+/// pinned between chunks, so the revision can be compacted mid-stream, which fails the stream with
+/// `compacted`.
 ///
-/// Owned by the event loop of the call. While `reading` is true, a thread of the pool uses
-/// `position`, `sizes` and `reader`.
+/// Confined to the call's event loop, except that a pool thread accesses `position`, `sizes` and
+/// `reader` while `reading` is true.
 final class RangeStream {
   private final RangeRequest request;
   private final RangeQuery query;
@@ -56,7 +56,7 @@ final class RangeStream {
   private boolean reading;
   private boolean ended;
 
-  /// How far the stream has read, and the header and count that its last chunk will contain.
+  /// The scan position, plus the header and count for the final chunk.
   private record Position(RangeCursor cursor, ResponseHeader header, long count) {}
 
   /// The result of one read: the next message, and the position after it.
@@ -80,10 +80,10 @@ final class RangeStream {
     call.setOnReadyHandler(this::readNext);
   }
 
-  /// Starts the stream from the newest state. Called on the event loop.
+  /// Starts the stream from the latest snapshot. Called on the event loop.
   void start() {
     try {
-      streams.access().pin(request).close(); // authorizes the call before it reserves memory
+      streams.access().pin(request).close(); // authorize before reserving memory
     } catch (StatusRuntimeException denied) {
       fail(denied.getStatus());
       return;
@@ -104,7 +104,7 @@ final class RangeStream {
       return;
     }
     memory.sent();
-    if (!memory.take(2 * sizes.maxChunkBytes())) { // the last value may be as large as the rest
+    if (!memory.take(2 * sizes.maxChunkBytes())) { // the last value can double the chunk size
       return;
     }
     reading = true;
@@ -190,19 +190,18 @@ final class RangeStream {
     }
   }
 
-  /// The last chunk has left, or will never leave.
+  /// Called when the last chunk has been sent or the call is canceled.
   private void closed() {
     ended = true;
     memory.release();
   }
 
-  /// Decides how many keys the next chunk contains. The first chunk has few keys, so that the
-  /// client receives data early. Later chunks approach the target size (spec/api.md §3.1). Used by
-  /// one thread at a time.
+  /// Chooses the number of keys per chunk. The first chunk is small so that the client gets data
+  /// early, and later ones converge on the target size (spec/api.md §3.1). Not thread-safe.
   static final class ChunkSizes {
     private static final int FIRST_KEYS = 10;
 
-    /// Bounds the heap of a chunk of tiny keys, whose objects are far larger than their bytes.
+    /// Bounds the heap used by a chunk of tiny keys, where object overhead dominates.
     private static final int MAX_KEYS = 1 << 14;
 
     private final int targetBytes;
@@ -216,13 +215,13 @@ final class RangeStream {
       return keys;
     }
 
-    /// A chunk ends with the key that exceeds this size, even if it has fewer keys than planned,
-    /// because large values can follow many small ones.
+    /// A chunk is cut short once it exceeds this size, because large values can follow many small
+    /// ones.
     long maxChunkBytes() {
       return 2L * targetBytes;
     }
 
-    /// Adapts the number of keys to the size of the last chunk.
+    /// Adjusts the key count based on the size of the previous chunk.
     void chunkWas(long bytes) {
       if (bytes < targetBytes) {
         keys = Math.min(2 * keys, MAX_KEYS);

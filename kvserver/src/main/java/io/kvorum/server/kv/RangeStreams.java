@@ -10,11 +10,11 @@ import io.kvorum.server.rpc.AccessControl;
 import io.kvorum.server.rpc.ResponseHeaders;
 import java.util.concurrent.Executor;
 
-/// Opens range streams, and holds what they share.
+/// Creates range streams and holds their shared dependencies.
 ///
-/// @param threads reads the chunks
-/// @param budget pays for each chunk until the client has read it
-/// @param maxRequestBytes chunks approach half of this size, as in etcd
+/// @param threads the executor that reads chunks
+/// @param budget charged for each chunk until the client has read it
+/// @param maxRequestBytes twice the target chunk size, as in etcd
 public record RangeStreams(
     AccessControl access,
     Executor threads,
@@ -22,7 +22,7 @@ public record RangeStreams(
     EventLoops loops,
     ReadBudget budget,
     int maxRequestBytes) {
-  /// Creates the stream of a new call. The caller must start the stream when the read may run.
+  /// Creates the stream for a new call. The caller must start it once the read can proceed.
   RangeStream open(RangeRequest request, ServerCallStreamObserver<RangeStreamResponse> call) {
     Executor loop = Context.currentContextExecutor(loops.current());
     return new RangeStream(request, call, loop, this);

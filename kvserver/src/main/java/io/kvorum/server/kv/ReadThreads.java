@@ -2,10 +2,10 @@ package io.kvorum.server.kv;
 
 import java.util.concurrent.Executor;
 
-/// The pools that run the reads which do not fit on an event loop (decision 39). Each runs a task
-/// in the context of the call that submits it.
+/// The thread pools for reads that are too expensive for an event loop (decision 39). Each
+/// propagates the submitting call's gRPC context.
 ///
-/// @param small makes the first attempt at every read, and gives up after about a millisecond
-/// @param bulk runs the reads that were too large for that
-/// @param streamed writes responses that exceed the read budget, and blocks while the client reads
+/// @param small runs the first attempt at every read, which aborts after about a millisecond
+/// @param bulk runs reads that are too large for the small pool
+/// @param streamed writes responses that exceed the read budget, blocking on flow control
 public record ReadThreads(Executor small, Executor bulk, Executor streamed) {}

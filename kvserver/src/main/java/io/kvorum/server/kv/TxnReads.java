@@ -26,28 +26,27 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.IntConsumer;
 
-/// Runs read-only transactions on one pinned state. They do not go through the log (spec/api.md
-/// §3.2).
+/// Serves read-only transactions from a pinned snapshot, bypassing the Raft log (spec/api.md §3.2).
 final class TxnReads {
   private final LargeReads reads;
   private final ResponseHeaders headers;
   private final IntConsumer meter;
 
-  /// @param meter as for [KvReads]
+  /// @param meter see [KvReads]
   TxnReads(LargeReads reads, ResponseHeaders headers, IntConsumer meter) {
     this.reads = reads;
     this.headers = headers;
     this.meter = meter;
   }
 
-  /// Whether the transaction cannot write, because every operation in both branches is a range.
+  /// Returns whether every operation in both branches is a range.
   public static boolean isReadOnly(TxnRequest request) {
     return request.getSuccessList().stream().allMatch(RequestOp::hasRequestRange)
         && request.getFailureList().stream().allMatch(RequestOp::hasRequestRange);
   }
 
-  /// Whether a read-only transaction may be served from the local state, because all its ranges are
-  /// serializable. As in etcd, a transaction without operations is serializable, too.
+  /// Returns whether all ranges in a read-only transaction are serializable, so that it can be
+  /// served from local state. As in etcd, an empty transaction is serializable.
   static boolean isSerializable(TxnRequest request) {
     return request.getSuccessList().stream().allMatch(TxnReads::isSerializable)
         && request.getFailureList().stream().allMatch(TxnReads::isSerializable);
@@ -57,7 +56,7 @@ final class TxnReads {
     return operation.getRequestRange().getSerializable();
   }
 
-  /// Answers a validated read-only request from the newest state. Called on the event loop.
+  /// Serves a validated read-only request from the latest snapshot. Called on the event loop.
   void answer(TxnRequest request, Reply<Answer<TxnResponse>> reply) {
     reads.answer(request, reply, read -> sized(read, request));
   }
@@ -82,8 +81,8 @@ final class TxnReads {
     return new Sized<>(size, () -> new Answer.Large<>(new LargeAnswer(parts(fields, ranges))));
   }
 
-  /// Sizes one range of the transaction. Unlike in a plain range request, a negative revision below
-  /// the compacted one is refused.
+  /// Sizes one range of the transaction. Unlike a standalone range request, it rejects a negative
+  /// revision below the compacted revision.
   private static SizedRange sized(PinnedRead read, RangeRequest request) {
     long revision = request.getRevision();
     if (revision < 0 && revision < read.state().compacted()) {
@@ -92,8 +91,8 @@ final class TxnReads {
     return read.size(read.state().at(revision), ApiRanges.query(request));
   }
 
-  /// The fields of the response besides its operations. The headers of nested responses contain
-  /// only the revision.
+  /// The response fields other than the operation results. Nested response headers contain only the
+  /// revision.
   private record ResponseFields(ResponseHeader header, ResponseHeader inner, boolean succeeded) {
     TxnResponse.Builder response() {
       return TxnResponse.newBuilder().setHeader(header).setSucceeded(succeeded);
@@ -112,8 +111,8 @@ final class TxnReads {
     return parts;
   }
 
-  /// Returns the tags and lengths of the `ResponseOp` and the `RangeResponse` that enclose these
-  /// parts.
+  /// Returns the tags and lengths of the `ResponseOp` and `RangeResponse` that enclose these
+  /// segments.
   private static ByteString operationFrame(List<Part> rangeParts) {
     int range = Math.toIntExact(rangeParts.stream().mapToLong(Part::sizeBytes).sum());
     int operation =

@@ -17,16 +17,17 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
-/// Admits lease requests fairly (decision 39). Keep-alives have a queue to themselves, so they wait
-/// neither for other kinds of requests nor behind another client's flood of keep-alives.
+/// Applies fair admission control to lease requests (decision 39). Keep-alives have a separate
+/// queue, so they never wait behind other request types or behind another client's flood of
+/// keep-alives.
 ///
-/// Thread-safe. Its methods must be called in the gRPC context of the call.
+/// Thread-safe. Methods must be called in the call's gRPC context.
 public final class FairLessor implements Lessor {
-  /// Requests in flight share their rounds of heartbeats, so this many keep the leader busy.
+  /// In-flight requests share heartbeat rounds, so this is enough to keep the leader busy.
   private static final int MAX_IN_FLIGHT = 1_024;
 
-  /// A keep-alive that takes longer is waiting for something, such as a revocation, and gives up
-  /// its place. Otherwise a client could fill all places with such requests.
+  /// A keep-alive that takes longer is blocked, for example on a revocation, and releases its
+  /// permit. Otherwise one client could exhaust the permits with such requests.
   private static final long MAX_HOLD_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
   private final Set<Request<?>> keepAlivesInFlight = ConcurrentHashMap.newKeySet();
@@ -59,7 +60,7 @@ public final class FairLessor implements Lessor {
     admit(listings, loop, callback, admitted -> lessor.leases(loop, admitted));
   }
 
-  /// Frees the places of slow keep-alives. Called a few times per second.
+  /// Releases the permits of slow keep-alives. Called a few times per second.
   public void tick(long nowNanos) {
     for (Request<?> request : keepAlivesInFlight) {
       if (nowNanos - request.startNanos >= MAX_HOLD_NANOS) {

@@ -21,17 +21,17 @@ import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.Executor;
 
-/// One keep-alive stream. It answers every request, in the order in which they came (spec/api.md
-/// §3.4). Up to [#MAX_OPEN_REQUESTS] wait for the lessor at a time. Another one is read from the
-/// client when an answer has been sent, so a client that does not take its answers is not read
-/// either. Whoever renews a lease must be allowed to write all keys that are attached to it.
+/// Serves one keep-alive stream, responding to every request in order (spec/api.md §3.4). Up to
+/// [#MAX_OPEN_REQUESTS] requests are in flight at a time, and another is read only after a response
+/// is sent, which applies backpressure to slow consumers. Renewing a lease requires write
+/// permission on all its attached keys.
 ///
-/// Owned by the event loop of the call.
+/// Confined to the call's event loop.
 final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
-  /// Clients renew all their leases at the same time, so one renewal must not wait for another.
+  /// Clients renew all their leases together, so renewals must be pipelined.
   static final int MAX_OPEN_REQUESTS = 256;
 
-  /// The heap that a request takes on its way to the leader and back.
+  /// The heap footprint of an in-flight request.
   private static final int OPEN_REQUEST_BYTES = 512;
 
   private final CallAccount account = CallAccount.current();
@@ -45,7 +45,7 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
   private boolean clientDone;
   private boolean ended;
 
-  /// @param checks authorizes the requests for leases that have many keys
+  /// @param checks runs authorization for leases with many keys
   KeepAliveStream(
       ServerCallStreamObserver<LeaseKeepAliveResponse> call,
       Lessor lessor,
@@ -93,8 +93,8 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
     sendAnswers();
   }
 
-  /// Sends answers in the order of the requests, until the next answer is missing or the client is
-  /// not ready for more.
+  /// Sends responses in request order, until the next one is not available yet or the call is not
+  /// ready.
   private void sendAnswers() {
     while (!ended && call.isReady() && !openRequests.isEmpty()) {
       Optional<LeaseKeepAliveResponse> answer = openRequests.peek().answer;
@@ -124,8 +124,8 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
     private final long revision;
     private Optional<LeaseKeepAliveResponse> answer = Optional.empty();
 
-    /// @param revision of the store before the lease is renewed. A revoke that comes at the same
-    ///   time has a newer one, so the client can tell that the renewal came first
+    /// @param revision the store revision before the renewal. A concurrent revoke has a higher one,
+    ///   so the client can tell that the renewal came first
     OpenRequest(long id, long revision) {
       this.id = id;
       this.revision = revision;

@@ -38,10 +38,10 @@ import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
 import java.util.random.RandomGenerator;
 
-/// The lease requests of clients (etcd API: Lease, spec/api.md §3.4). Grants and revokes are
-/// proposed to the log ([Writes]); keep-alives and questions go to the [Lessor].
+/// Serves etcd's Lease API (spec/api.md §3.4). Grants and revokes are proposed through [Writes];
+/// keep-alives and queries go to the [Lessor].
 public final class LeaseService extends LeaseGrpc.LeaseImplBase {
-  /// The memory that a lease takes in the list of all leases, as objects and encoded.
+  /// The memory per lease in a `LeaseLeases` response, counting both objects and encoded bytes.
   private static final int LISTED_LEASE_BYTES = 96;
 
   private final Writes writes;
@@ -52,17 +52,17 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
   private final LeaseGrants grants;
   private final KeyScans scans;
 
-  /// Where the keys of leases are scanned, if there are more than a few.
+  /// Runs scans of attached keys that are too large for the event loop.
   ///
-  /// @param keepAliveChecks authorizes keep-alives, and nothing else
-  /// @param bulk sorts and authorizes the list of all leases
+  /// @param keepAliveChecks dedicated to authorizing keep-alives
+  /// @param bulk sorts and authorizes the full lease list
   public record KeyScans(LeaseKeyReads listings, Executor keepAliveChecks, Executor bulk) {}
 
-  /// Completes grant requests before they are proposed.
+  /// Fills in defaults on grant requests before they are proposed.
   ///
-  /// @param minTtlSeconds the shortest TTL; requests for a shorter one are raised to it
-  /// @param random chooses the lease id if the client has not chosen one
-  /// @param isFull whether there are as many leases as this member's heap allows
+  /// @param minTtlSeconds the minimum TTL; lower values are raised to it
+  /// @param random generates the lease ID if the client did not specify one
+  /// @param isFull whether the heap-based limit on the number of leases has been reached
   public record LeaseGrants(long minTtlSeconds, RandomGenerator random, BooleanSupplier isFull) {
     LeaseGrantRequest complete(LeaseGrantRequest request) {
       return request.toBuilder()
@@ -143,7 +143,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
         new Lessor.Callback<>() {
           @Override
           public void answered(TimeToLiveResult answer) {
-            // The answer is from the leader, which may already have turned access control on.
+            // The response comes from the leader, which might already have enabled auth.
             call.run(() -> access.whenCurrent(() -> respond(request, answer, reply), reply::fail));
           }
 

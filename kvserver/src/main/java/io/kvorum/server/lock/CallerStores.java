@@ -44,9 +44,9 @@ import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 
-/// Gives each caller of `Lock` and `Election` the store as he may use it. Every request is a call
-/// of the services `KV` and `Lease` that he could have made himself, so they check and judge it
-/// like one.
+/// Creates a view of the store for each `Lock` or `Election` call. Its requests are in-process `KV`
+/// and `Lease` calls made with the caller's credentials, so they are validated and authorized like
+/// any other.
 public final class CallerStores {
   private static final long LEASE_SECONDS = 60;
   private static final int WAITING_BYTES = 2 << 10;
@@ -65,7 +65,7 @@ public final class CallerStores {
   private final AccessControl access;
   private final EventLoops loops;
 
-  /// @param services the services `KV` and `Lease`
+  /// @param services the `KV` and `Lease` services
   public CallerStores(
       List<BindableService> services,
       Writes writes,
@@ -87,8 +87,8 @@ public final class CallerStores {
     return new CallerStore();
   }
 
-  /// Returns the status with which a call of `Lock` or `Election` fails. As in etcd, its code is
-  /// `UNKNOWN`, and clients tell errors apart by their texts (spec/api.md §3.8).
+  /// Returns the status for a failed `Lock` or `Election` call. As in etcd, the code is `UNKNOWN`,
+  /// and clients distinguish errors by message (spec/api.md §3.8).
   static Status statusOf(Throwable failure) {
     Status status = Status.fromThrowable(failure);
     return KEPT.contains(status.getCode())
@@ -96,21 +96,21 @@ public final class CallerStores {
         : Status.UNKNOWN.withDescription(status.getDescription());
   }
 
-  /// Like [#statusOf], for a call whose credentials were accepted earlier. It is retryable if they
-  /// have become invalid since.
+  /// Like [#statusOf], but for a call that was already authenticated. The status is retryable if
+  /// the credentials have since become invalid.
   static Status statusOfAccepted(Throwable failure) {
     Status status = statusOf(failure);
     return GrpcErrors.reauthenticationStatus(status).orElse(status);
   }
 
-  /// The store for one call. Owned by the event loop of the call.
+  /// The store view for one call. Confined to the call's event loop.
   final class CallerStore implements Store {
     private final Executor loop = loops.current();
     private final Context context = access.lastingContext();
     private final CallAccount account = CallAccount.current();
 
-    /// Charges the call for what it holds while it waits for a lock or a leader: a watch stream,
-    /// and several copies of the name in keys, ranges and requests.
+    /// Charges the call for the memory it holds while waiting for a lock or a leader: a watch
+    /// stream, plus several copies of the name in keys, ranges and requests.
     void chargeWaiting(ByteString name) {
       account.charge(WAITING_BYTES + (long) NAME_COPIES * name.size());
     }
@@ -119,11 +119,11 @@ public final class CallerStores {
       ServerMethodDefinition<?, ?> service =
           Objects.requireNonNull(methods.get(method.getFullMethodName()));
       Context before = context.attach();
-      account.retain(); // the inner call continues if the outer one is cancelled
+      account.retain(); // the inner call continues if the outer one is canceled
       try {
         CompletableFuture<A> response =
             InnerCall.make(service, method, method.streamRequest(request));
-        // Not chained: if the caller cancelled a dependent future, its action would never run.
+        // Not chained: if the caller canceled a dependent future, its action would never run.
         var unused = response.whenComplete((result, failure) -> account.release());
         return response;
       } finally {
@@ -131,7 +131,7 @@ public final class CallerStores {
       }
     }
 
-    /// Makes a request whose failure also ends the call of the client.
+    /// Executes a request and fails the client's call if it fails.
     <Q, A> void call(MethodDescriptor<Q, A> method, Q request, Reply<?> reply, Consumer<A> then) {
       var unused =
           call(method, request)
@@ -147,8 +147,8 @@ public final class CallerStores {
                           }));
     }
 
-    /// Passes on the lease that a request names. If it names none, a lease is granted that nobody
-    /// renews.
+    /// Passes the requested lease to `then`. If none was requested, grants a lease that is never
+    /// renewed.
     void withLease(long named, Reply<?> reply, LongConsumer then) {
       if (named == 0) {
         call(
@@ -166,7 +166,7 @@ public final class CallerStores {
       return call(KVGrpc.getTxnMethod(), txn.request());
     }
 
-    /// Makes a change in the name of this member, whatever rights the caller has.
+    /// Executes a transaction on behalf of this member, bypassing the caller's permissions.
     CompletableFuture<ApplyResult> txnOfMember(Txn txn) {
       CompletableFuture<ApplyResult> result = new CompletableFuture<>();
       writes.submitForMember(
@@ -186,8 +186,8 @@ public final class CallerStores {
       return call(KVGrpc.getRangeMethod(), get.request());
     }
 
-    /// Tells nothing about the event but when it was. To see more, the caller has to read the keys,
-    /// and needs the right to do so.
+    /// Reveals only the event's revision. Anything more requires reading the keys, which is subject
+    /// to authorization.
     @Override
     public CompletableFuture<Long> change(List<WatchSpec> specs) {
       CompletableFuture<Long> first = new CompletableFuture<>();
@@ -238,7 +238,7 @@ public final class CallerStores {
       try {
         return Event.parseFrom(event.body()).getKv().getModRevision();
       } catch (InvalidProtocolBufferException e) {
-        throw new InvariantViolation("an event of the store is not a message of the API", e);
+        throw new InvariantViolation("cannot parse a stored event", e);
       }
     }
   }

@@ -24,7 +24,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/// Elections among clients (etcd API: Election, spec/api.md §3.8).
+/// Leader election for clients (etcd API: Election, spec/api.md §3.8).
 public final class ElectionService extends ElectionGrpc.ElectionImplBase {
   private final CallerStores stores;
 
@@ -87,7 +87,7 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
     return new QueuedKey(leader.getName(), leader.getKey(), leader.getRev());
   }
 
-  /// Succeeds also if the caller does not lead.
+  /// Succeeds even if the caller is not the leader.
   @Override
   public void resign(ResignRequest request, StreamObserver<ResignResponse> observer) {
     Reply<ResignResponse> reply = Reply.to(observer);
@@ -137,8 +137,8 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
         .start();
   }
 
-  /// A call that observes an election. It asks for the next leader or value when the client has
-  /// read the last one. Owned by the event loop of the call.
+  /// An `Observe` call. Fetches the next leader or value only when the client is ready for it.
+  /// Confined to the call's event loop.
   private static final class ObserveCall {
     private final ServerCallStreamObserver<LeaderResponse> call;
     private final Observation observation;

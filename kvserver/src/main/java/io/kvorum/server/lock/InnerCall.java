@@ -8,12 +8,11 @@ import io.grpc.Status;
 import java.io.InputStream;
 import java.util.concurrent.CompletableFuture;
 
-/// A call that this member makes of one of its own services. To the service it is a call like all
-/// others.
+/// An in-process call to one of this member's own services, which treats it like any other call.
 ///
-/// @param <Q> the request, as the service sees it
-/// @param <A> the answer, as the service sees it
-/// @param <M> the answer, as clients see it
+/// @param <Q> the service-side request type
+/// @param <A> the service-side response type
+/// @param <M> the client-side response type
 final class InnerCall<Q, A, M> extends ServerCall<Q, A> {
   private final MethodDescriptor<Q, A> served;
   private final MethodDescriptor<?, M> method;
@@ -25,9 +24,9 @@ final class InnerCall<Q, A, M> extends ServerCall<Q, A> {
     this.method = method;
   }
 
-  /// Makes a unary call in the current context. The future completes on any thread.
+  /// Makes a unary call in the current context. The future can complete on any thread.
   ///
-  /// @param method the same method as `service`, as clients see it
+  /// @param method the client-side descriptor of `service`
   static <Q, A, M> CompletableFuture<M> make(
       ServerMethodDefinition<Q, A> service, MethodDescriptor<?, M> method, InputStream request) {
     InnerCall<Q, A, M> call = new InnerCall<>(service.getMethodDescriptor(), method);
@@ -44,7 +43,7 @@ final class InnerCall<Q, A, M> extends ServerCall<Q, A> {
 
   @Override
   public void close(Status status, Metadata trailers) {
-    answer.completeExceptionally(status.asRuntimeException()); // unless there was a message
+    answer.completeExceptionally(status.asRuntimeException()); // no-op if a response was sent
     handler.onComplete();
   }
 

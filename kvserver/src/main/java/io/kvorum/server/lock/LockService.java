@@ -14,7 +14,7 @@ import io.kvorum.server.rpc.GrpcErrors;
 import io.kvorum.server.rpc.Reply;
 import java.util.Optional;
 
-/// Locks with names (etcd API: Lock, spec/api.md §3.8).
+/// Named distributed locks (etcd API: Lock, spec/api.md §3.8).
 public final class LockService extends LockGrpc.LockImplBase {
   private final CallerStores stores;
 
@@ -39,7 +39,7 @@ public final class LockService extends LockGrpc.LockImplBase {
                 .enter(request.getName(), lease, Optional.empty()));
   }
 
-  /// Deletes the key, whoever has created it.
+  /// Deletes the key regardless of who created it.
   @Override
   public void unlock(UnlockRequest request, StreamObserver<UnlockResponse> observer) {
     Reply<UnlockResponse> reply = Reply.to(observer);

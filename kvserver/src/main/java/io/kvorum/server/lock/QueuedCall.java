@@ -18,31 +18,31 @@ import io.kvorum.server.lock.CallerStores.CallerStore;
 import io.kvorum.server.rpc.Reply;
 import java.util.Optional;
 
-/// A call that is answered when its key is the oldest of a queue. If it ends before that, it
-/// deletes its key.
+/// A `Lock` or `Campaign` call, which completes when its key becomes the oldest in the queue. If
+/// the call closes first, it deletes its key.
 ///
-/// Calls with the same lease share a key. A client that has lost its connection calls again at
-/// another member, and the first member notices that much later. It must not take the lock away
-/// from the client then, as happens in etcd. Therefore each call writes the key when it enters, and
-/// may delete it only if no other call has written it since. A call that finds that the client has
-/// the lock already never deletes the key.
+/// Calls with the same lease share a key. A disconnected client retries on another member, often
+/// long before the first member notices. The first member must not release the lock at that point,
+/// as etcd does. Each call therefore writes the key when it joins the queue, and deletes it only if
+/// no other call has written it since. A call that finds the lock already held by its client never
+/// deletes the key.
 ///
-/// Owned by the event loop of the call.
+/// Confined to the call's event loop.
 final class QueuedCall<A> implements QueuedKey.Follower {
-  /// Makes the answer to a call.
+  /// Builds the response to a call.
   interface Answer<A> {
-    /// Returns the answer for a key that is the oldest.
+    /// Returns the response for a key that has reached the head of the queue.
     ///
-    /// @param entered the header of the answer to the request that put the key into the queue
-    /// @param won the header of the answer that showed that it is the oldest key
+    /// @param entered the response header of the request that enqueued the key
+    /// @param won the header of the response that showed the key at the head of the queue
     A of(QueuedKey key, ResponseHeader entered, ResponseHeader won);
   }
 
-  /// The key of the call in the queue.
+  /// The call's key in the queue.
   ///
-  /// @param answer to the request that put it there
+  /// @param answer the response to the request that enqueued it
   private record Entry(QueuedKey key, TxnResponse answer) {
-    /// Deletes the key, unless another call has written it since.
+    /// Returns a transaction that deletes the key, unless another call has written it since.
     Txn removal() {
       KeyRange own = KeyRange.key(key.key());
       long written = answer.getHeader().getRevision();
@@ -55,12 +55,13 @@ final class QueuedCall<A> implements QueuedKey.Follower {
   private final Status expired;
   private final Answer<A> answer;
   private final Steps steps;
-  private Optional<Entry> entry = Optional.empty(); // until the client has the lock
+  private Optional<Entry> entry = Optional.empty(); // cleared once the lock is acquired
   private boolean hasEntered;
   private boolean hasWaited;
   private boolean hasEnded;
 
-  /// @param expired the error if the key is deleted before it is the oldest
+  /// @param expired the status to return if the key is deleted before it reaches the head of the
+  ///   queue
   QueuedCall(CallerStore store, Reply<A> reply, Status expired, Answer<A> answer) {
     this.store = store;
     this.reply = reply;
@@ -69,9 +70,9 @@ final class QueuedCall<A> implements QueuedKey.Follower {
     this.steps = new Steps(store);
   }
 
-  /// Puts the key of a lease into a queue.
+  /// Enqueues the key for a lease.
   ///
-  /// @param value the value of the key; if empty, a key that is there already keeps its own
+  /// @param value the key's value; if empty, an existing key keeps its value
   void enter(ByteString name, long lease, Optional<ByteString> value) {
     ByteString key = QueuedKey.keyOf(name, lease);
     Put rewriting =
@@ -114,7 +115,7 @@ final class QueuedCall<A> implements QueuedKey.Follower {
     reply.fail(reason instanceof LostException ? expired : CallerStores.statusOfAccepted(reason));
   }
 
-  /// If the key is still being written, the call leaves once that is done.
+  /// If the key is still being written, cleanup is deferred until the write completes.
   private void ended() {
     hasEnded = true;
     if (hasEntered) {
@@ -125,7 +126,7 @@ final class QueuedCall<A> implements QueuedKey.Follower {
   private void leave() {
     Optional<Entry> own = entry.filter(found -> found.answer().getSucceeded() || hasWaited);
     if (own.isPresent()) {
-      // The caller may have lost the right to do this, but others wait for the key.
+      // The caller may have lost permission to delete the key, but others are waiting on it.
       Txn removal = own.get().removal();
       steps.next(ignored -> store.txnOfMember(removal), response -> {}, failure -> {});
     } else {

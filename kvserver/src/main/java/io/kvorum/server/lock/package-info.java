@@ -1,11 +1,11 @@
-/// Serves etcd's `v3lockpb.Lock` and `v3electionpb.Election` (spec/api.md §3.8): locks and
-/// elections for clients that do not implement them with keys and leases themselves.
+/// Implements etcd's `v3lockpb.Lock` and `v3electionpb.Election` services (spec/api.md §3.8), for
+/// clients that do not build locks and elections from keys and leases themselves.
 ///
-/// The services use the package [io.kvorum.client.coordination] of the Java client, which has the
-/// rules of locks and elections. [CallerStores] carries out its requests in the name of the caller.
-/// A [QueuedCall] that waits has two watchers in the store, and no thread.
+/// The services reuse the lock and election recipes of the Java client
+/// ([io.kvorum.client.coordination]). [CallerStores] executes the resulting requests with the
+/// caller's credentials. A waiting [QueuedCall] holds two watchers but no thread.
 ///
-/// Start reading at [LockService].
+/// Start with [LockService].
 @NullMarked
 package io.kvorum.server.lock;
 

@@ -17,7 +17,7 @@ public final class StartupWait implements AutoCloseable {
     this.reporter = reporter;
   }
 
-  /// Begins a wait.
+  /// Starts timing a startup step.
   ///
   /// @param subject completes the phrase "waiting for"
   public static StartupWait begin(String subject) {

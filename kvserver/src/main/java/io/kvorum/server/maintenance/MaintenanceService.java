@@ -40,7 +40,7 @@ import java.util.regex.Pattern;
 
 /// Serves etcd's Maintenance API (spec/api.md §3.6).
 public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBase {
-  /// How a request names a version: with or without its patch release.
+  /// A version in a request; the patch number is optional.
   private static final Pattern RELEASE = Pattern.compile("\\d+\\.\\d+(\\.\\d+([-+].*)?)?");
 
   private final Writes writes;
@@ -85,7 +85,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
         (response, header) -> ((AlarmResponse) response).toBuilder().setHeader(header).build());
   }
 
-  /// Answers as soon as the defragmentation has started. It continues in the background while the
+  /// Responds as soon as defragmentation has started. It continues in the background while the
   /// member serves other requests. As in etcd, the response has no header.
   @Override
   public void defragment(DefragmentRequest request, StreamObserver<DefragmentResponse> observer) {
@@ -149,8 +149,8 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
                 loops.current());
   }
 
-  /// Says whether etcd would downgrade the cluster. Kvorum never does, so there is also nothing to
-  /// cancel.
+  /// Validates a downgrade request as etcd would. Kvorum never downgrades, so there is never
+  /// anything to cancel.
   @Override
   public void downgrade(DowngradeRequest request, StreamObserver<DowngradeResponse> observer) {
     Reply<DowngradeResponse> reply = Reply.to(observer);
@@ -178,8 +178,8 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
     return version.major() + "." + version.minor();
   }
 
-  /// Returns why etcd would not downgrade a cluster to `target`. Only the minor version before the
-  /// one that the cluster has reached is allowed.
+  /// Returns the error that etcd would give for a downgrade to `target`, if any. The only valid
+  /// target is one minor version below the cluster version.
   private static Optional<Status> downgradeRefusal(Optional<ApiVersion> reached, String target) {
     Optional<ApiVersion> wanted =
         RELEASE.matcher(target).matches() ? ApiVersion.of(target + ".0") : Optional.empty();
@@ -195,8 +195,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
         : Optional.of(GrpcErrors.INVALID_DOWNGRADE_TARGET);
   }
 
-  /// Runs a hash of the whole store. Hashes run one after the other, and no other requests wait for
-  /// them.
+  /// Schedules a full-store hash. Hashes run serially and do not block other requests.
   private <A> void scan(Reply<A> reply, Supplier<A> scan) {
     try {
       chores.scans().execute(() -> answer(reply, scan));

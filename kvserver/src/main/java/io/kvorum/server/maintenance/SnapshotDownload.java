@@ -19,18 +19,18 @@ import java.util.concurrent.Semaphore;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// One backup on its way to a client (etcd API: Maintenance.Snapshot, spec/snapshot-file.md §1).
+/// Streams one backup to a client (etcd API: Maintenance.Snapshot, spec/snapshot-file.md §1).
 ///
-/// A thread `backups-n` makes the backup piece by piece, and the event loop sends each piece when
-/// the client is ready. The thread waits while the client does not read. Owned by the event loop of
-/// the call, except for [Pieces].
+/// A `backups-n` thread produces the backup in chunks, and the event loop sends each chunk when the
+/// call is ready. A slow consumer blocks the producer thread. Confined to the call's event loop,
+/// except for [Pieces].
 final class SnapshotDownload {
   private static final Logger log = LoggerFactory.getLogger(SnapshotDownload.class);
 
   /// As in etcd.
   private static final int BLOB_BYTES = 32 << 10;
 
-  /// How many pieces may wait to be sent.
+  /// The maximum number of queued chunks.
   private static final int MAX_PIECES = 4;
 
   private static final long PATIENCE_NANOS = Duration.ofMinutes(1).toNanos();
@@ -41,10 +41,10 @@ final class SnapshotDownload {
   private final long startNanos;
   private final Queue<Piece> waiting = new ArrayDeque<>();
   private final Semaphore room = new Semaphore(MAX_PIECES);
-  private long movedNanos; // since when the first piece waits
+  private long movedNanos; // when the first queued chunk started waiting
   private volatile boolean ended;
 
-  /// Some messages. The last piece contains the digest.
+  /// A batch of messages. The last chunk contains the digest.
   private record Piece(List<SnapshotResponse> messages, boolean isLast) {}
 
   SnapshotDownload(
@@ -86,7 +86,7 @@ final class SnapshotDownload {
     }
   }
 
-  /// Ends the download if nothing could be sent for a while. Safe for any thread.
+  /// Fails the download if it has made no progress within the timeout. Thread-safe.
   void endIfStuck() {
     loop.execute(
         () -> {
@@ -110,12 +110,12 @@ final class SnapshotDownload {
     if (!ended) {
       ended = true;
       waiting.clear();
-      room.release(); // the thread may wait for it
+      room.release(); // unblock the producer thread
       downloads.ended(this, downloads.nowNanos() - startNanos);
     }
   }
 
-  /// Turns the backup into messages. Owned by a thread `backups-n`.
+  /// Splits the backup into messages. Confined to a `backups-n` thread.
   private final class Pieces implements StoreBackups.Target {
     private final SnapshotResponse.Builder message = SnapshotResponse.newBuilder();
 
@@ -132,7 +132,7 @@ final class SnapshotDownload {
     @Override
     public void check() throws IOException {
       if (ended) {
-        throw new IOException("nobody waits for the backup any more");
+        throw new IOException("the snapshot download was canceled");
       }
     }
 

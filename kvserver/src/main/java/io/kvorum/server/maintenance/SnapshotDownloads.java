@@ -13,8 +13,8 @@ import java.util.concurrent.Semaphore;
 import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 
-/// Sends backups of the store to clients. Each download holds a thread and a checkpoint, and the
-/// client decides how long, so only a few run at the same time. Safe for any thread.
+/// Streams backups of the store to clients. Concurrency is limited, because each download holds a
+/// thread and a checkpoint for as long as the client takes to read it. Thread-safe.
 public final class SnapshotDownloads {
   private static final int MAX_OPEN = 2;
 
@@ -26,8 +26,8 @@ public final class SnapshotDownloads {
   private final Semaphore places = new Semaphore(MAX_OPEN);
   private final Set<SnapshotDownload> open = ConcurrentHashMap.newKeySet();
 
-  /// @param threads make the backups, one thread for each download
-  /// @param took receives the nanoseconds that each download has taken
+  /// @param threads runs the producers, one thread per download
+  /// @param took receives the duration of each download in nanoseconds
   public SnapshotDownloads(
       StoreBackups backups,
       Executor threads,
@@ -41,7 +41,7 @@ public final class SnapshotDownloads {
     this.took = took;
   }
 
-  /// Serves a call, on its event loop.
+  /// Serves a call. Must be called on the call's event loop.
   void start(ServerCallStreamObserver<SnapshotResponse> call) {
     if (!places.tryAcquire()) {
       call.onError(GrpcErrors.TOO_MANY_SNAPSHOTS.asRuntimeException());
@@ -71,7 +71,7 @@ public final class SnapshotDownloads {
     took.accept(nanos);
   }
 
-  /// Ends downloads whose clients do not read. Called about once per second.
+  /// Fails stalled downloads. Called about once per second.
   public void tick() {
     open.forEach(SnapshotDownload::endIfStuck);
   }

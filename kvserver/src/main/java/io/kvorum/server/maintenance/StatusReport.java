@@ -15,8 +15,8 @@ import io.kvorum.server.rpc.ResponseHeaders;
 import java.util.Optional;
 import java.util.function.Supplier;
 
-/// Builds the answer to a status request from the local state of this member, so it works without a
-/// leader (etcd API: Maintenance.Status, spec/api.md §3.6). Safe for any thread.
+/// Builds status responses from local state only, so it works without a leader (etcd API:
+/// Maintenance.Status, spec/api.md §3.6). Thread-safe.
 public final class StatusReport {
   private final MvccStore store;
   private final StorageQuota quota;
@@ -25,8 +25,8 @@ public final class StatusReport {
   private final Supplier<ClusterState> cluster;
   private final String version;
 
-  /// @param cluster the alarms and the version of the cluster, as of the last applied batch
-  /// @param version the version of etcd that this member reports, as `major.minor.patch`
+  /// @param cluster supplies the alarms and the cluster version as of the last applied batch
+  /// @param version the etcd version that this member reports, as `major.minor.patch`
   public StatusReport(
       MvccStore store,
       StorageQuota quota,
@@ -42,7 +42,7 @@ public final class StatusReport {
     this.version = version;
   }
 
-  /// The version that all members have reached; empty until the cluster has one.
+  /// Returns the cluster version, or empty if it has not been decided yet.
   Optional<ApiVersion> clusterVersion() {
     return cluster.get().version().map(ClusterVersion::getClusterVersion).flatMap(ApiVersion::of);
   }

@@ -4,8 +4,8 @@ import io.kvorum.mvcc.MvccStore;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/// Long-running work on the store that clients can request: hashes, backups and defragmentation.
-/// Safe for any thread.
+/// Long-running maintenance tasks that clients can request: hashes, backups and defragmentation.
+/// Thread-safe.
 public final class StoreChores {
   private final MvccStore store;
   private final Executor scans;
@@ -14,10 +14,10 @@ public final class StoreChores {
   private final Runnable defragmentation;
   private final AtomicBoolean defragmenting = new AtomicBoolean();
 
-  /// @param scans runs reads of the whole store one after the other, and rejects them if too many
-  ///   wait. It must not use the read threads: a few hashes would block all large reads
-  /// @param background runs work that may take minutes and that no client waits for
-  /// @param defragmentation rewrites the files of the store without dead rows
+  /// @param scans runs full-store scans serially and rejects them when its queue is full. Must not
+  ///   share the read pool, where a few hashes would block all large reads
+  /// @param background runs tasks that can take minutes and that no client waits for
+  /// @param defragmentation rewrites the store's files to drop dead rows
   public StoreChores(
       MvccStore store,
       Executor scans,

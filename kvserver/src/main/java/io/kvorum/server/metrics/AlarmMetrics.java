@@ -11,8 +11,8 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Supplier;
 
-/// Shows the alarms as etcd does. There is a row for each alarm that is raised anywhere in the
-/// cluster, and one for each alarm of this member even if it is not raised. Safe for any thread.
+/// Exports alarms as etcd does: one series per active alarm in the cluster, plus one per alarm type
+/// for this member, active or not. Thread-safe.
 final class AlarmMetrics {
   private final MemberId self;
   private final Supplier<List<AlarmMember>> raised;
@@ -21,10 +21,11 @@ final class AlarmMetrics {
   AlarmMetrics(Meters meters, MemberId self, Supplier<List<AlarmMember>> raised) {
     this.self = self;
     this.raised = raised;
-    this.rows = meters.rows("etcd_debugging_server_alarms", "1 while the alarm is raised.");
+    this.rows =
+        meters.rows("etcd_debugging_server_alarms", "Whether the alarm is active (1) or not (0).");
   }
 
-  /// Updates the rows to the alarms that are raised now.
+  /// Updates the series to match the active alarms.
   void refresh() {
     Map<AlarmMember, Integer> values =
         new TreeMap<>((a, b) -> tags(a).toString().compareTo(tags(b).toString()));

@@ -20,8 +20,8 @@ import java.util.concurrent.atomic.LongAdder;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Counts what commands do when they are applied, and logs the slow ones. The thread `apply` owns
-/// it, but any thread may call [#read].
+/// Records metrics for applied commands and logs slow ones. Confined to the apply thread, except
+/// for [#read].
 final class ApplyMetrics implements ApplyMeter {
   private static final Logger LOG = LoggerFactory.getLogger(ApplyMetrics.class);
 
@@ -41,7 +41,7 @@ final class ApplyMetrics implements ApplyMeter {
   private final Counter expired;
   private final Timer ttls;
 
-  /// @param slowApply commands that take longer are logged
+  /// @param slowApply the duration above which a command is logged
   ApplyMetrics(Meters meters, Duration slowApply) {
     this.slowApply = slowApply;
     for (CommandCase command : CommandCase.values()) {
@@ -57,13 +57,20 @@ final class ApplyMetrics implements ApplyMeter {
     storeCommit =
         meters.histogram(
             "etcd_disk_backend_commit_duration_seconds",
-            "Seconds a commit of applied commands to the store takes.",
+            "Latency of backend commits in seconds.",
             Meters.doubling(Duration.ofMillis(1), 14));
-    slow = meters.counter("etcd_server_slow_apply_total", "Commands reported as slow.");
-    puts = meters.counter("etcd_mvcc_put_total", "Puts, those in transactions included.");
-    deletes = meters.counter("etcd_mvcc_delete_total", "Deletions, as puts are counted.");
-    ranges = meters.counter("etcd_mvcc_range_total", "Ranges, as puts are counted.");
-    transactions = meters.counter("etcd_mvcc_txn_total", "Transactions of several operations.");
+    slow = meters.counter("etcd_server_slow_apply_total", "Total number of slow apply requests.");
+    puts =
+        meters.counter(
+            "etcd_mvcc_put_total", "Total number of puts, including those in transactions.");
+    deletes =
+        meters.counter(
+            "etcd_mvcc_delete_total", "Total number of deletes, including those in transactions.");
+    ranges =
+        meters.counter(
+            "etcd_mvcc_range_total", "Total number of ranges, including those in transactions.");
+    transactions =
+        meters.counter("etcd_mvcc_txn_total", "Total number of multi-operation transactions.");
     granted = meters.counter("etcd_debugging_lease_granted_total", "Leases granted.");
     revoked = meters.counter("etcd_debugging_lease_revoked_total", "Leases revoked or expired.");
     expired = meters.counter("etcd_debugging_server_lease_expired_total", "Leases expired.");
@@ -74,14 +81,14 @@ final class ApplyMetrics implements ApplyMeter {
             Meters.doubling(Duration.ofSeconds(1), 24));
     meters.gauge(
         "etcd_debugging_mvcc_total_put_size_in_bytes",
-        "Bytes of keys and values put since the start.",
+        "Total size of keys and values put since startup.",
         putBytes::sum);
   }
 
   private static Timer duration(Meters meters, String operation, String success) {
     return meters.histogram(
         "etcd_server_apply_duration_seconds",
-        "Seconds it takes to apply a command.",
+        "Latency of applying a command in seconds.",
         Meters.doubling(Duration.ofNanos(100_000), 20),
         "version",
         "v3",
@@ -138,7 +145,7 @@ final class ApplyMetrics implements ApplyMeter {
     putBytes.add(request.getKey().size() + (long) request.getValue().size());
   }
 
-  /// Counts a read that does not go through the log. Safe for any thread.
+  /// Counts a read that bypasses the Raft log. Thread-safe.
   void read(int lookedUp) {
     ranges.increment(lookedUp);
     if (lookedUp > 1) {
@@ -146,7 +153,7 @@ final class ApplyMetrics implements ApplyMeter {
     }
   }
 
-  /// Counts the operations of the branch that was taken, and returns how many there were.
+  /// Records the operations of the executed branch and returns their number.
   private int operations(TxnRequest request, TxnResponse response) {
     List<RequestOp> taken =
         response.getSucceeded() ? request.getSuccessList() : request.getFailureList();

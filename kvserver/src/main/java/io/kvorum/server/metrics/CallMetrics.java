@@ -13,8 +13,8 @@ import java.util.function.LongConsumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Counts gRPC calls by method, times those that etcd times, and logs the slow ones. Safe for any
-/// thread.
+/// Counts gRPC calls by method, records the same latencies as etcd, and logs slow calls.
+/// Thread-safe.
 final class CallMetrics implements CallMeters {
   private static final Logger LOG = LoggerFactory.getLogger(CallMetrics.class);
   private static final String[] CODES = {
@@ -37,8 +37,8 @@ final class CallMetrics implements CallMeters {
     "Unauthenticated"
   };
 
-  /// Clients choose the version that they report, so only this many get a label of their own. All
-  /// others share one.
+  /// Bounds label cardinality, since the version is client-supplied. Further versions share one
+  /// label.
   private static final int MAX_CLIENT_VERSIONS = 32;
 
   private record ClientKind(String type, String version) {}
@@ -48,7 +48,7 @@ final class CallMetrics implements CallMeters {
   private final Map<ClientKind, Counter> clients = new ConcurrentHashMap<>();
   private final Map<String, CallTimes> times = new TreeMap<>();
 
-  /// Receives how long calls of one method took, by their outcome.
+  /// Records the latency of one method, by outcome.
   private record CallTimes(LongConsumer succeeded, LongConsumer failed) {}
 
   CallMetrics(Meters meters, Observation observation) {
@@ -67,7 +67,7 @@ final class CallMetrics implements CallMeters {
     return into(
         meters.histogram(
             "etcd_server_range_duration_seconds",
-            "Seconds from a range request to its answer.",
+            "Latency of range requests in seconds.",
             Meters.doubling(Duration.ofNanos(100_000), 20),
             "success",
             success));
@@ -77,7 +77,7 @@ final class CallMetrics implements CallMeters {
     return into(
         meters.histogram(
             name,
-            "Seconds from a request for a hash to its answer.",
+            "Latency of hash requests in seconds.",
             Meters.doubling(Duration.ofMillis(10), 15)));
   }
 
@@ -97,7 +97,7 @@ final class CallMetrics implements CallMeters {
             kind ->
                 meters.counter(
                     "etcd_server_client_requests_total",
-                    "Calls by the API version that the client names.",
+                    "Total number of client requests by client API version.",
                     "type",
                     kind.type(),
                     "client_api_version",
@@ -105,7 +105,7 @@ final class CallMetrics implements CallMeters {
         .increment();
   }
 
-  /// Registers the meters of one method, with every code at 0.
+  /// Registers the meters for one method, with every status code initialized to 0.
   @Override
   public MethodMeter of(String type, String service, String method) {
     String[] tags = {"grpc_type", type, "grpc_service", service, "grpc_method", method};
@@ -118,7 +118,7 @@ final class CallMetrics implements CallMeters {
           code,
           meters.counter(
               "grpc_server_handled_total",
-              "Calls ended, by status.",
+              "Calls completed, by status code.",
               "grpc_type",
               type,
               "grpc_service",
@@ -138,7 +138,7 @@ final class CallMetrics implements CallMeters {
               into(
                   meters.histogram(
                       "grpc_server_handling_seconds",
-                      "Seconds from a call's start to its end.",
+                      "Latency of gRPC calls in seconds.",
                       Meters.standard(),
                       tags));
         };

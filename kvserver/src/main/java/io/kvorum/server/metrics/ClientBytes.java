@@ -4,8 +4,8 @@ import io.grpc.Metadata;
 import io.grpc.ServerStreamTracer;
 import java.util.concurrent.atomic.LongAdder;
 
-/// Counts the bytes of gRPC messages on the wire, for all clients together. One tracer serves all
-/// calls, because it stores nothing about a single call.
+/// Counts the wire bytes of gRPC messages across all clients. The tracer has no per-call state, so
+/// all calls share it.
 final class ClientBytes extends ServerStreamTracer.Factory {
   private final LongAdder received = new LongAdder();
   private final LongAdder sent = new LongAdder();

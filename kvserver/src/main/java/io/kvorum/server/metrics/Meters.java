@@ -15,14 +15,14 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.function.DoubleSupplier;
 
-/// Creates meters with their help texts. Safe for any thread.
+/// Creates and registers meters. Thread-safe.
 final class Meters {
   private static final Duration NEVER = Duration.ofDays(3650);
 
   private final MeterRegistry registry = new Registry();
 
-  /// Creates histograms without an additional gauge for each bucket. Nobody reads these gauges, and
-  /// creating them would delay every start.
+  /// Creates histograms without Micrometer's per-bucket gauges, which are unused and slow down
+  /// startup.
   private static final class Registry extends SimpleMeterRegistry {
     @Override
     protected Timer newTimer(
@@ -31,7 +31,7 @@ final class Meters {
     }
   }
 
-  /// Returns exponential buckets, each twice as large as the one before, as in etcd.
+  /// Returns exponential buckets with a factor of 2, as in etcd.
   static Duration[] doubling(Duration first, int buckets) {
     Duration[] bounds = new Duration[buckets];
     for (int i = 0; i < buckets; i++) {
@@ -40,14 +40,14 @@ final class Meters {
     return bounds;
   }
 
-  /// Returns the default buckets of Prometheus clients.
+  /// Returns the Prometheus client's default buckets.
   static Duration[] standard() {
     return Arrays.stream(new int[] {5, 10, 25, 50, 100, 250, 500, 1000, 2500, 5000, 10000})
         .mapToObj(Duration::ofMillis)
         .toArray(Duration[]::new);
   }
 
-  /// Registers a histogram whose counts never decrease.
+  /// Registers a cumulative histogram.
   Timer histogram(String name, String help, Duration[] bounds, String... tags) {
     return Timer.builder(name)
         .description(help)
@@ -70,14 +70,14 @@ final class Meters {
         .register(registry);
   }
 
-  /// Registers a gauge whose rows may change.
+  /// Registers a gauge with a dynamic set of series.
   MultiGauge rows(String name, String help) {
     return MultiGauge.builder(name).description(help).register(registry);
   }
 
-  /// Registers a counter whose value is read from `value`. Micrometer holds the counted object only
-  /// weakly, and the counter stops when that object is gone. So this object, which lives long
-  /// enough, is passed as the counted one. The function is held strongly and reads the real source.
+  /// Registers a counter backed by `value`. Micrometer references the state object weakly and stops
+  /// counting once it is collected, so this long-lived instance is passed as the state object. The
+  /// function, which is strongly referenced, reads the actual source.
   void rising(String name, String help, DoubleSupplier value, String... tags) {
     FunctionCounter.builder(name, this, meters -> value.getAsDouble())
         .description(help)
@@ -85,7 +85,7 @@ final class Meters {
         .register(registry);
   }
 
-  /// All meters in the Prometheus text format.
+  /// Renders all meters in the Prometheus text format.
   String text() {
     return PrometheusText.of(registry);
   }

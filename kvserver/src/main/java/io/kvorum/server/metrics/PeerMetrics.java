@@ -12,9 +12,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/// Counts the traffic with each of the other members. As in etcd, the series of a member remain
-/// after its removal, and `etcd_network_known_peers` shows which members are left. Safe for any
-/// thread.
+/// Per-peer network metrics. As in etcd, a member's series outlive its removal, and
+/// `etcd_network_known_peers` identifies the current members. Thread-safe.
 public final class PeerMetrics implements PeerListener {
   private static final Duration SHORTEST_ROUND_TRIP = Duration.ofNanos(100_000);
   private static final int ROUND_TRIP_BUCKETS = 16;
@@ -24,13 +23,13 @@ public final class PeerMetrics implements PeerListener {
   private final Map<MemberId, Peer> peers = new ConcurrentHashMap<>();
   private final Map<MemberId, AtomicBoolean> known = new ConcurrentHashMap<>();
 
-  /// @param self the member that counts
+  /// @param self the local member
   PeerMetrics(Meters meters, MemberId self) {
     this.meters = meters;
     this.self = self;
   }
 
-  /// All series about one peer, which are created together.
+  /// The series for one peer, which are registered together.
   private static final class Peer {
     final Counter sentBytes;
     final Counter receivedBytes;
@@ -39,7 +38,7 @@ public final class PeerMetrics implements PeerListener {
     final Counter disconnections;
     final Timer roundTrips;
 
-    // Written by the event loop of the peers.
+    // Written by the peer event loop.
     private final Set<Direction> connected = EnumSet.noneOf(Direction.class);
     volatile boolean isActive;
 
@@ -48,7 +47,10 @@ public final class PeerMetrics implements PeerListener {
           meters.counter("etcd_network_peer_sent_bytes_total", "Bytes sent to a peer.", "To", peer);
       receivedBytes =
           meters.counter(
-              "etcd_network_peer_received_bytes_total", "Bytes received of a peer.", "From", peer);
+              "etcd_network_peer_received_bytes_total",
+              "Bytes received from a peer.",
+              "From",
+              peer);
       sentFailures =
           meters.counter(
               "etcd_network_peer_sent_failures_total",
@@ -58,13 +60,13 @@ public final class PeerMetrics implements PeerListener {
       receivedFailures =
           meters.counter(
               "etcd_network_peer_received_failures_total",
-              "Messages of a peer that were dropped.",
+              "Messages from a peer that were dropped.",
               "From",
               peer);
       disconnections =
           meters.counter(
               "etcd_network_disconnected_peers_total",
-              "How often a connected peer was lost.",
+              "Total number of peer disconnections.",
               "Local",
               self,
               "Remote",
@@ -72,7 +74,7 @@ public final class PeerMetrics implements PeerListener {
       roundTrips =
           meters.histogram(
               "etcd_network_peer_round_trip_time_seconds",
-              "Seconds to a peer and back.",
+              "Round-trip time to a peer in seconds.",
               Meters.doubling(SHORTEST_ROUND_TRIP, ROUND_TRIP_BUCKETS),
               "To",
               peer);
@@ -104,7 +106,7 @@ public final class PeerMetrics implements PeerListener {
     return peers.computeIfAbsent(peer, key -> new Peer(meters, self.toString(), peer.toString()));
   }
 
-  /// Sets who is a member from now on, this member included.
+  /// Updates the set of known members, including the local one.
   public void follow(Set<MemberId> members) {
     members.forEach(member -> known(member).set(true));
     known.forEach((member, isKnown) -> isKnown.set(members.contains(member)));
@@ -117,7 +119,7 @@ public final class PeerMetrics implements PeerListener {
           AtomicBoolean isKnown = new AtomicBoolean();
           meters.gauge(
               "etcd_network_known_peers",
-              "1 for a member, 0 for one that was removed.",
+              "1 for a current member, 0 for a removed one.",
               () -> isKnown.get() ? 1 : 0,
               "Local",
               self.toString(),

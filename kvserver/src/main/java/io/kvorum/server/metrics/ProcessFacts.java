@@ -7,7 +7,7 @@ import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/// Shows what the operating system reports about this process, and 0 for what it does not report.
+/// Exports OS-level process metrics. Values that the OS does not provide are reported as 0.
 final class ProcessFacts {
   private static final Path MEMORY = Path.of("/proc/self/statm");
   private static final long PAGE_BYTES = 4096;
@@ -23,12 +23,13 @@ final class ProcessFacts {
         "process_virtual_memory_bytes", "Virtual memory in bytes.", () -> memoryBytes(VIRTUAL));
     meters.rising("process_cpu_seconds_total", "CPU time in seconds.", ProcessFacts::cpuSeconds);
     meters.gauge("process_open_fds", "Open file descriptors.", ProcessFacts::openFiles);
-    meters.gauge("process_max_fds", "Limit of open file descriptors.", ProcessFacts::maxFiles);
+    meters.gauge(
+        "process_max_fds", "Maximum number of open file descriptors.", ProcessFacts::maxFiles);
     meters.gauge("os_fd_used", "Open file descriptors.", ProcessFacts::openFiles);
-    meters.gauge("os_fd_limit", "Limit of open file descriptors.", ProcessFacts::maxFiles);
+    meters.gauge("os_fd_limit", "Maximum number of open file descriptors.", ProcessFacts::maxFiles);
     meters.gauge(
         "process_start_time_seconds",
-        "Start of the process since the epoch.",
+        "Start time of the process in seconds since the epoch.",
         () -> ManagementFactory.getRuntimeMXBean().getStartTime() / 1e3);
     meters.gauge(
         "jvm_memory_heap_used_bytes",
@@ -41,7 +42,7 @@ final class ProcessFacts {
       String pages = Files.readString(MEMORY).strip().split(" ", -1)[column];
       return Long.parseLong(pages) * (double) PAGE_BYTES;
     } catch (IOException e) {
-      return 0; // no such file on this operating system
+      return 0; // no procfs on this platform
     }
   }
 

@@ -16,8 +16,8 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 
-/// Writes meters in the Prometheus text format 0.0.4, each under exactly the name it was registered
-/// with: Micrometer's own registry would append suffixes that etcd's names do not have.
+/// Renders meters in the Prometheus text format 0.0.4 under their exact registered names.
+/// Micrometer's Prometheus registry would append suffixes that etcd's names do not have.
 final class PrometheusText {
   private PrometheusText() {}
 
@@ -50,7 +50,7 @@ final class PrometheusText {
         case Gauge gauge -> sample(text, name, meter, "", gauge.value());
         case Timer timer -> histogram(text, name, timer);
         default -> {
-          // Other kinds have no type here and were left out above.
+          // Unsupported meter types were filtered out above.
         }
       }
     }
@@ -103,7 +103,7 @@ final class PrometheusText {
     return value.replace("\\", "\\\\").replace("\"", "\\\"").replace("\n", "\\n");
   }
 
-  /// Writes whole numbers without a fraction, as Go does.
+  /// Formats integral values without a decimal point, as Go does.
   static String number(double value) {
     if (value == Math.rint(value) && Math.abs(value) < 1e15) {
       return Long.toString((long) value);

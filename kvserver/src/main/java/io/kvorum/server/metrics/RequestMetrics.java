@@ -24,10 +24,9 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
-/// Times and counts requests between the services and the parts that serve them: the log, the reads
-/// and the leases. Safe for any thread.
+/// Instruments proposals, linearizable reads and lease requests. Thread-safe.
 public final class RequestMetrics {
-  /// Reads that are confirmed later count as slow. etcd asks the leader again after this time.
+  /// Read index requests that take longer count as slow. This is etcd's read index retry interval.
   private static final long SLOW_READ_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
   private record Kind(LogCommand.CommandCase command, boolean succeeded) {}
@@ -44,15 +43,16 @@ public final class RequestMetrics {
     this.meters = meters;
     this.nanoClock = nanoClock;
     failedProposals =
-        meters.counter(
-            "etcd_server_proposals_failed_total", "Proposals that got no answer from the log.");
+        meters.counter("etcd_server_proposals_failed_total", "Total number of failed proposals.");
     slowReads =
         meters.counter(
-            "etcd_server_slow_read_indexes_total", "Reads confirmed after more than 500 ms.");
+            "etcd_server_slow_read_indexes_total",
+            "Read index requests that took more than 500 ms.");
     failedReads =
         meters.counter(
-            "etcd_server_read_indexes_failed_total", "Reads that could not be confirmed.");
-    renewed = meters.counter("etcd_debugging_lease_renewed_total", "Keep-alives that renewed.");
+            "etcd_server_read_indexes_failed_total", "Total number of failed read index requests.");
+    renewed =
+        meters.counter("etcd_debugging_lease_renewed_total", "Total number of lease renewals.");
   }
 
   private Timer duration(Kind kind) {
@@ -61,7 +61,7 @@ public final class RequestMetrics {
         each ->
             meters.histogram(
                 "etcd_server_request_duration_seconds",
-                "Seconds from a proposal to its answer.",
+                "Latency of proposals in seconds.",
                 Meters.doubling(Duration.ofMillis(1), 14),
                 "type",
                 each.command().name().toLowerCase(Locale.ROOT),
@@ -69,7 +69,7 @@ public final class RequestMetrics {
                 String.valueOf(each.succeeded())));
   }
 
-  /// Wraps `commands` to time each proposal.
+  /// Decorates `commands` to time each proposal.
   public Writes.Commands around(Writes.Commands commands) {
     return (requester, command, loop, callback) -> {
       LogCommand.CommandCase kind = command.getCommandCase();
@@ -99,7 +99,7 @@ public final class RequestMetrics {
     };
   }
 
-  /// Wraps `gate` to count reads that are confirmed late or not at all.
+  /// Decorates `gate` to count slow and failed read index requests.
   public LinearizableReads.Gate aroundReads(LinearizableReads.Gate gate) {
     return (loop, need, callback) -> {
       long startNanos = nanoClock.getAsLong();
@@ -124,7 +124,7 @@ public final class RequestMetrics {
     };
   }
 
-  /// Wraps `lessor` to count the renewals of leases.
+  /// Decorates `lessor` to count lease renewals.
   public Lessor around(Lessor lessor) {
     return new Lessor() {
       @Override

@@ -32,8 +32,7 @@ import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
-/// Every meter of a member with its help text, under etcd's names (spec/operations.md §3). Safe for
-/// any thread.
+/// Declares a member's metrics, under etcd's names (spec/operations.md §3). Thread-safe.
 public final class ServerMetrics {
   private final Meters meters = new Meters();
   private final ClientBytes clientBytes = new ClientBytes(meters);
@@ -43,8 +42,8 @@ public final class ServerMetrics {
   private final RequestMetrics requests;
   private final SnapshotMetrics snapshots = new SnapshotMetrics(meters);
   private final LongSupplier nanoClock;
-  private final Set<String> clusterVersions = ConcurrentHashMap.newKeySet(); // those with a row
-  private volatile Runnable refresh = () -> {}; // adds rows that are new since the last scrape
+  private final Set<String> clusterVersions = ConcurrentHashMap.newKeySet(); // already exported
+  private volatile Runnable refresh = () -> {}; // registers new series before a scrape
   private final Counter leaderChanges =
       meters.counter(
           "etcd_server_leader_changes_seen_total", "Leader changes this member has seen.");
@@ -53,9 +52,9 @@ public final class ServerMetrics {
           "etcd_server_heartbeat_send_failures_total",
           "Heartbeats that this member sent too late while it was the leader.");
   private final Counter healthy =
-      meters.counter("etcd_server_health_success", "Health requests answered as healthy.");
+      meters.counter("etcd_server_health_success", "Total number of successful health checks.");
   private final Counter unhealthy =
-      meters.counter("etcd_server_health_failures", "Health requests answered as unhealthy.");
+      meters.counter("etcd_server_health_failures", "Total number of failed health checks.");
 
   public ServerMetrics(Observation observation, LongSupplier nanoClock) {
     this.applied = new ApplyMetrics(meters, observation.slowApply());
@@ -64,52 +63,52 @@ public final class ServerMetrics {
     this.nanoClock = nanoClock;
   }
 
-  /// Counts the bytes of gRPC messages.
+  /// Returns the tracer factory that counts gRPC message bytes.
   public ServerStreamTracer.Factory messageSizes() {
     return clientBytes;
   }
 
-  /// Counts and times gRPC calls.
+  /// Returns the gRPC call metrics.
   public CallMeters calls() {
     return calls;
   }
 
-  /// Times writes and syncs of the log.
+  /// Returns the listener that times WAL writes and fsyncs.
   public LogOptions.DiskListener logDisk() {
     return storage;
   }
 
-  /// Counts and times applied commands.
+  /// Returns the metrics for applied commands.
   public ApplyMeter applied() {
     return applied;
   }
 
-  /// Receives how many ranges a read looks up, for each read that does not go through the log.
+  /// Returns a consumer for the number of ranges in each read that bypasses the Raft log.
   public IntConsumer reads() {
     return applied::read;
   }
 
-  /// Times and counts requests from the services to the log, the reads and the leases.
+  /// Returns the metrics for proposals, linearizable reads and lease requests.
   public RequestMetrics requests() {
     return requests;
   }
 
-  /// Counts and times snapshots that are sent and received.
+  /// Returns the snapshot transfer metrics.
   public SnapshotMeter snapshots() {
     return snapshots;
   }
 
-  /// Counts the traffic between the member `self` and the others.
+  /// Creates the peer network metrics for the local member `self`.
   public PeerMetrics peersOf(MemberId self) {
     return new PeerMetrics(meters, self);
   }
 
-  /// Wraps the task that rewrites the store's files, to time it.
+  /// Wraps a defragmentation task to time it.
   public Runnable timedDefragmentation(Runnable rewriting) {
     return storage.timed(rewriting, nanoClock);
   }
 
-  /// Receives how many nanoseconds each backup for a client has taken.
+  /// Returns a consumer for the duration of each client backup, in nanoseconds.
   public LongConsumer backups() {
     return storage::backupTook;
   }
@@ -122,7 +121,7 @@ public final class ServerMetrics {
     lateHeartbeats.increment();
   }
 
-  /// Counts an answer of `/metrics` with this HTTP status.
+  /// Counts a `/metrics` response with this HTTP status.
   public void scraped(int status) {
     meters
         .counter(
@@ -144,7 +143,7 @@ public final class ServerMetrics {
       if (last.put(name, isHealthy) == null) {
         meters.gauge(
             "etcd_server_healthcheck",
-            "Outcome of the last run of a check, 1 is healthy.",
+            "Latest result of each health check (1 is healthy).",
             () -> last.getOrDefault(name, false) ? 1 : 0,
             "type",
             type,
@@ -154,7 +153,7 @@ public final class ServerMetrics {
       meters
           .counter(
               "etcd_server_healthchecks_total",
-              "Runs of a check.",
+              "Total number of runs of each health check.",
               "type",
               type,
               "name",
@@ -165,11 +164,11 @@ public final class ServerMetrics {
     };
   }
 
-  /// The sources from which the gauges read their values.
+  /// The data sources for the gauges.
   ///
-  /// @param cluster the alarms and the version, as of the last applied batch
-  /// @param quotaBytes the quota of the store; negative if there is none
-  /// @param version the version of etcd that this member reports
+  /// @param cluster the alarms and cluster version, as of the last applied batch
+  /// @param quotaBytes the storage quota, or a negative value if it is disabled
+  /// @param version the etcd version that this member reports
   public record Sources(
       MvccStore store,
       Supplier<RaftStatus> raft,
@@ -181,7 +180,7 @@ public final class ServerMetrics {
       String version,
       FeatureGates gates) {}
 
-  /// Registers the gauges. They read their values when the metrics are requested.
+  /// Registers the gauges, which are evaluated on each scrape.
   public void observe(Sources from) {
     Supplier<RaftStatus> raft = from.raft();
     meters.gauge(
@@ -190,7 +189,7 @@ public final class ServerMetrics {
         () -> raft.get().leader().isPresent() ? 1 : 0);
     meters.gauge(
         "etcd_server_is_leader",
-        "1 if this member leads.",
+        "1 if this member is the leader.",
         () -> raft.get().role() == RoleKind.LEADER ? 1 : 0);
     meters.gauge(
         "etcd_server_is_learner",
@@ -210,38 +209,40 @@ public final class ServerMetrics {
         "etcd_server_proposals_applied_total", "Applied index.", () -> from.store().appliedIndex());
     meters.gauge(
         "etcd_server_proposals_pending",
-        "Proposals that wait for their outcome.",
+        "Current number of pending proposals.",
         from.pendingProposals());
     meters.gauge(
-        "etcd_server_quota_backend_bytes", "Quota of the store in bytes.", () -> from.quotaBytes());
+        "etcd_server_quota_backend_bytes", "Storage quota in bytes.", () -> from.quotaBytes());
     meters.gauge(
         "etcd_mvcc_db_total_size_in_bytes",
-        "Bytes of the store, as its quota counts them.",
+        "Store size in bytes, as counted against the quota.",
         () -> from.store().sizeBytes());
     meters.gauge(
         "etcd_mvcc_db_total_size_in_use_in_bytes",
-        "The same: nothing that is counted is free.",
+        "Store size in use. Always equal to the total size.",
         () -> from.store().sizeBytes());
     meters.gauge(
         "kvorum_store_file_bytes",
-        "Bytes that the files of the store take on the disk.",
+        "On-disk size of the store in bytes.",
         () -> from.store().fileBytes());
     meters.gauge(
-        "etcd_debugging_mvcc_current_revision", "Newest revision.", () -> from.store().head());
+        "etcd_debugging_mvcc_current_revision",
+        "Current revision of the store.",
+        () -> from.store().head());
     meters.gauge(
         "etcd_debugging_mvcc_compact_revision",
         "Compacted revision.",
         () -> from.store().compactedRevision());
     meters.gauge(
         "etcd_debugging_auth_revision",
-        "Revision of the users and roles.",
+        "Current revision of the auth store.",
         () -> from.store().auth(AuthState::of).revision());
     meters.gauge(
         "etcd_debugging_mvcc_watch_stream_total", "Watch streams.", () -> from.watches().streams());
     meters.gauge("etcd_debugging_mvcc_watcher_total", "Watchers.", () -> from.watches().watchers());
     meters.gauge(
         "etcd_debugging_mvcc_slow_watcher_total",
-        "Watchers that are behind.",
+        "Number of unsynced watchers.",
         () -> from.watches().slowWatchers());
     meters.gauge(
         "etcd_debugging_mvcc_pending_events_total",
@@ -254,7 +255,7 @@ public final class ServerMetrics {
     meters.gauge("etcd_debugging_mvcc_keys_total", "Keys.", () -> from.store().liveKeys());
     meters.gauge(
         "etcd_mvcc_db_open_read_transactions",
-        "Read transactions under way.",
+        "Number of open read transactions.",
         () -> from.store().openReads());
     from.gates().states().forEach(this::addGate);
     AlarmMetrics alarms =
@@ -268,76 +269,76 @@ public final class ServerMetrics {
         };
     meters.gauge(
         "kvorum_cluster_feature_level",
-        "Level of replicated behaviour that the cluster has reached; 0 before there is one.",
+        "Cluster feature level, or 0 if not yet set.",
         () -> from.cluster().get().version().map(ClusterVersion::getFeatureLevel).orElse(0));
     ProcessFacts.addTo(meters);
   }
 
-  /// Adds the metrics of the memory and the connections that clients share.
+  /// Registers the metrics for the shared client memory and connection budget.
   public void observe(ClientBudget budget) {
     meters.gauge(
         "kvorum_client_memory_bytes",
-        "Memory that the requests, watchers and small responses of all clients hold.",
+        "Memory held by client requests, watchers and small responses.",
         budget::usedBytes);
     meters.gauge(
         "kvorum_client_memory_limit_bytes",
-        "The most memory that all clients may hold.",
+        "Memory limit shared by all clients.",
         budget::limitBytes);
     meters.rising(
         "kvorum_client_rejections_total",
-        "Times that a client was denied memory because it was over its share.",
+        "Allocations rejected because a client exceeded its memory share.",
         budget::rejectionCount);
     meters.rising(
         "kvorum_client_evictions_total",
-        "Client connections that were closed to make room for others.",
+        "Client connections evicted to free resources for other clients.",
         budget::evictionCount);
   }
 
-  /// Registers the gauges about the certificates of one side.
+  /// Registers the certificate metrics for client or peer TLS.
   public void observe(Tls tls) {
     String side = tls.side().toString();
     meters.gauge(
         "kvorum_certificate_expiry_days",
-        "Days until the first of the certificates expires that this member presents.",
+        "Days until the earliest expiry among this member's certificates.",
         tls::daysUntilExpiry,
         "endpoint",
         side);
     meters.gauge(
         "kvorum_certificate_files_unusable",
-        "1 if the certificate files cannot be used, so that older certificates stay in force.",
+        "1 if a certificate reload failed and the previous certificates are still in use.",
         () -> tls.hasUnusableFiles() ? 1 : 0,
         "endpoint",
         side);
     meters.rising(
         "kvorum_rejected_connections_total",
-        "Connections that were closed because of their handshake or certificate.",
+        "Connections rejected due to a handshake or certificate error.",
         tls::rejectedConnections,
         "endpoint",
         side);
   }
 
-  /// Registers the gauges about the backups that the member writes by itself.
+  /// Registers the metrics for scheduled backups.
   public void observe(ScheduledBackups backups) {
     meters.gauge(
         "kvorum_backup_interval_seconds",
-        "Seconds between two backups.",
+        "Backup interval in seconds.",
         () -> backups.interval().toMillis() / 1e3);
     meters.gauge(
         "kvorum_backup_last_success_timestamp_seconds",
-        "When the newest backup was written, in seconds since 1970; 0 if there is none.",
+        "Unix time of the latest backup, or 0 if there is none.",
         () -> backups.newest().map(newest -> newest.writtenAt().getEpochSecond()).orElse(0L));
     meters.gauge(
         "kvorum_backup_last_size_bytes",
-        "Size of the newest backup; 0 if there is none.",
+        "Size of the latest backup, or 0 if there is none.",
         () -> backups.newest().map(BackupFiles.Backup::bytes).orElse(0L));
     meters.rising(
-        "kvorum_backup_failures_total", "Backups that could not be written.", backups::failures);
+        "kvorum_backup_failures_total", "Total number of failed backups.", backups::failures);
   }
 
   private void addGate(String name, boolean isOn) {
     meters.gauge(
         "etcd_server_feature_enabled",
-        "1 if a feature gate is on.",
+        "1 if the feature gate is enabled.",
         () -> isOn ? 1 : 0,
         "name",
         name,
@@ -345,12 +346,12 @@ public final class ServerMetrics {
         FeatureGates.stageOf(name));
   }
 
-  /// Adds a row for a version of the cluster. As in etcd, it stays when the cluster has reached the
-  /// next version, with 0.
+  /// Adds a series for a cluster version. As in etcd, it drops to 0 but remains after the cluster
+  /// is upgraded.
   private void addVersion(String version, Supplier<ClusterState> cluster) {
     meters.gauge(
         "etcd_cluster_version",
-        "1 for the version that the cluster has reached.",
+        "1 for the current cluster version.",
         () -> minorVersion(cluster.get()).filter(version::equals).isPresent() ? 1 : 0,
         "cluster_version",
         version);
@@ -363,7 +364,7 @@ public final class ServerMetrics {
         .map(version -> version.substring(0, version.lastIndexOf('.')));
   }
 
-  /// All meters in the Prometheus text format.
+  /// Renders all metrics in the Prometheus text format.
   public String text() {
     refresh.run();
     return meters.text();

@@ -10,7 +10,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/// Counts and times snapshots that are sent and received. Safe for any thread.
+/// Metrics for snapshot transfers in both directions. Thread-safe.
 final class SnapshotMetrics implements SnapshotMeter {
   private final Meters meters;
   private final Map<String, AtomicInteger> inFlight = new ConcurrentHashMap<>();
@@ -21,11 +21,11 @@ final class SnapshotMetrics implements SnapshotMeter {
     this.saved =
         meters.histogram(
             "etcd_snap_db_save_total_duration_seconds",
-            "Seconds until the files of a received snapshot are durable.",
+            "Time to durably save a received snapshot, in seconds.",
             Meters.doubling(Duration.ofMillis(100), 10));
   }
 
-  /// A direction, with the names of its meters and the label that names the peer.
+  /// A transfer direction, which determines the metric names and the peer label.
   private enum Direction {
     SEND("To"),
     RECEIVE("From");
@@ -73,12 +73,16 @@ final class SnapshotMetrics implements SnapshotMeter {
     switch (delivery) {
       case DELIVERED -> {
         meters
-            .counter(direction.meter("success"), "Snapshots that arrived.", label, peer.toString())
+            .counter(
+                direction.meter("success"),
+                "Successful snapshot transfers.",
+                label,
+                peer.toString())
             .increment();
         Timer total =
             meters.histogram(
                 direction.meter("total_duration_seconds"),
-                "Seconds a snapshot takes.",
+                "Duration of snapshot transfers in seconds.",
                 Meters.doubling(Duration.ofMillis(100), 10),
                 label,
                 peer.toString());
@@ -87,10 +91,7 @@ final class SnapshotMetrics implements SnapshotMeter {
       case FAILED ->
           meters
               .counter(
-                  direction.meter("failures"),
-                  "Snapshots that did not arrive.",
-                  label,
-                  peer.toString())
+                  direction.meter("failures"), "Failed snapshot transfers.", label, peer.toString())
               .increment();
     }
   }
@@ -101,7 +102,8 @@ final class SnapshotMetrics implements SnapshotMeter {
         name + peer,
         key -> {
           AtomicInteger now = new AtomicInteger();
-          meters.gauge(name, "Snapshots on their way.", now::get, direction.peer, peer.toString());
+          meters.gauge(
+              name, "Snapshot transfers in flight.", now::get, direction.peer, peer.toString());
           return now;
         });
   }

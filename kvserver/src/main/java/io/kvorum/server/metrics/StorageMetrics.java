@@ -8,8 +8,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongSupplier;
 
-/// Times writes and syncs of the log, backups, and the rewriting of the store's files. Safe for any
-/// thread.
+/// Latency metrics for WAL writes and fsyncs, backups and defragmentation. Thread-safe.
 final class StorageMetrics implements LogOptions.DiskListener {
   private final LongAdder walBytes = new LongAdder();
   private final AtomicInteger defragmenting = new AtomicInteger();
@@ -22,31 +21,29 @@ final class StorageMetrics implements LogOptions.DiskListener {
     walSync =
         meters.histogram(
             "etcd_disk_wal_fsync_duration_seconds",
-            "Seconds a sync of the log takes.",
+            "Latency of WAL fsyncs in seconds.",
             Meters.doubling(Duration.ofMillis(1), 14));
     walWrite =
         meters.histogram(
             "etcd_disk_wal_write_duration_seconds",
-            "Seconds a write to the log takes.",
+            "Latency of WAL writes in seconds.",
             Meters.doubling(Duration.ofMillis(1), 14));
     defragmentation =
         meters.histogram(
             "etcd_disk_backend_defrag_duration_seconds",
-            "Seconds a rewriting of the store's files takes.",
+            "Duration of defragmentation in seconds.",
             Meters.doubling(Duration.ofMillis(100), 13));
     backup =
         meters.histogram(
             "etcd_disk_backend_snapshot_duration_seconds",
-            "Seconds until a client has a backup of the store.",
+            "Time to send a backup to a client, in seconds.",
             Meters.doubling(Duration.ofMillis(10), 17));
     meters.gauge(
         "etcd_disk_wal_write_bytes_total",
-        "Bytes written to the log since the start.",
+        "Bytes written to the WAL since startup.",
         walBytes::sum);
     meters.gauge(
-        "etcd_disk_defrag_inflight",
-        "1 while the store's files are being rewritten.",
-        defragmenting::get);
+        "etcd_disk_defrag_inflight", "1 while defragmentation is in progress.", defragmenting::get);
   }
 
   @Override

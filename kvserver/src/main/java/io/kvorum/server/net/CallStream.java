@@ -8,64 +8,64 @@ import java.util.Optional;
 import java.util.concurrent.Future;
 import java.util.function.Consumer;
 
-/// The transport stream of one call, for what gRPC's own API does not offer: memory accounting,
-/// resets, and writing a large message in chunks.
+/// A call's transport stream, for features that gRPC's API lacks: memory accounting, resets, and
+/// chunked writes of a large message.
 ///
-/// gRPC accepts a message only as a whole, and buffers what the client has not read yet. For a
-/// large message it therefore gets only the length and the first bytes. The rest is written here,
-/// as fast as the client reads it, and nothing else may be sent on the call in the meantime.
+/// gRPC only accepts complete messages and buffers whatever the client has not read. For a large
+/// message, it is therefore given only the length and a prefix. The rest is written here, subject
+/// to flow control, and nothing else may be sent on the call in the meantime.
 public interface CallStream {
-  /// The interval at which the deadlines of calls are checked. One timer per connection does that,
-  /// because a timer per call would cost 2% of a put.
+  /// The interval at which call deadlines are checked. There is one timer per connection, because a
+  /// timer per call adds measurable overhead to a put.
   Duration TICK = Duration.ofSeconds(10);
 
-  /// A client that stalls a call for this many ticks, or 30 to 40 s, loses it.
+  /// A call is aborted if the client stalls it for this many ticks (30 to 40 s).
   int DEADLINE_TICKS = 4;
 
-  /// The stream of the call that is being opened. A transport sets it in the context in which it
-  /// opens a call.
+  /// The stream of the call being opened. The transport sets it in the context in which it opens
+  /// the call.
   Context.Key<CallStream> OPENING = Context.key("kvorum-opening-stream");
 
-  /// Why the transport has stopped accepting the messages of a call.
+  /// The reason the transport stopped accepting a call's messages.
   enum Rejection {
-    /// The client is over its share of the member's memory.
+    /// The client has exceeded its memory share.
     OVER_BUDGET,
-    /// A message was not completed within [#DEADLINE_TICKS].
+    /// A message was not fully received within [#DEADLINE_TICKS].
     TIMED_OUT
   }
 
-  /// An encoded message that may hold only its first bytes, with the rest to follow through
-  /// [#write]. Such a message in a response stream must implement this, so that the JSON gateway
-  /// can bound its size in advance.
+  /// An encoded message that may contain only a prefix, with the rest sent through [#write]. Such
+  /// messages in a response stream must implement this interface, so that the JSON gateway can
+  /// bound their size in advance.
   interface PartialMessage {
-    /// The maximum number of key-values in the bytes that follow.
+    /// Returns an upper bound on the number of key-values in the remaining bytes.
     long pendingKeyValues();
   }
 
-  /// Returns the stream of the call that is being opened, if its transport provides one.
+  /// Returns the stream of the call being opened, if its transport provides one.
   static Optional<CallStream> ofOpeningCall() {
     return Optional.ofNullable(OPENING.get());
   }
 
-  /// The account that pays for the call.
+  /// Returns the account that the call is charged to.
   CallAccount account();
 
   /// Sets the listener that fails the call when its input is rejected. It runs on the event loop,
-  /// at once if that has already happened.
+  /// immediately if the input has already been rejected.
   default void onRejected(Consumer<Rejection> listener) {}
 
   /// Sets the action that runs on the event loop every [#TICK], until the stream is closed.
   void onTick(Runnable action);
 
-  /// Writes the next bytes of the message. Runs `taken` once the network has them, or `gone` if the
-  /// call ends before. Safe for any thread.
+  /// Writes the next bytes of the message. Runs `taken` once they are written to the network, or
+  /// `gone` if the call closes first. Thread-safe.
   void write(byte[] bytes, Runnable taken, Runnable gone);
 
-  /// Resets the stream, and drops what it has not sent. Clients take this for a broken connection
-  /// and try again. gRPC must be told separately.
+  /// Resets the stream and discards unsent data. Clients treat this as a broken connection and
+  /// retry. gRPC must be notified separately.
   void reset();
 
-  /// Runs `action` on the event loop after the delay, unless it is cancelled.
+  /// Schedules `action` on the event loop after a delay.
   @CanIgnoreReturnValue
   Future<?> after(Duration delay, Runnable action);
 }

@@ -10,18 +10,18 @@ import io.netty.channel.Channel;
 import io.netty.util.internal.CleanableDirectBuffer;
 import java.nio.ByteBuffer;
 
-/// The buffer allocator of one connection. It charges each direct buffer to the connection's
-/// account before taking it from Netty's pool, and refunds it when the buffer is freed.
+/// A per-connection buffer allocator. Charges each direct buffer to the connection's account before
+/// allocating it from Netty's pool, and refunds it on release.
 ///
-/// Every layer allocates here: the socket, TLS, the HTTP codecs, gRPC and the JSON gateway. The
-/// charge is therefore right whichever layer holds on to a buffer or to a slice of it.
+/// Every layer allocates through it: the socket, TLS, the HTTP codecs, gRPC and the JSON gateway.
+/// The accounting is therefore accurate no matter which layer retains a buffer or a slice of it.
 ///
 /// Thread-safe.
 final class ChargingAllocator extends AbstractByteBufAllocator {
-  /// The heap objects that accompany a queued buffer. Small responses consist mostly of these.
+  /// The heap overhead of a queued buffer, which dominates for small responses.
   private static final int OVERHEAD_BYTES = 384;
 
-  /// The longest header of an HTTP/2 frame, with its padding length and priority.
+  /// The maximum HTTP/2 frame header size, including the pad length and priority fields.
   private static final int FRAME_HEADER_BYTES = 15;
 
   private final ByteBufAllocator pool = ByteBufAllocator.DEFAULT;
@@ -35,14 +35,14 @@ final class ChargingAllocator extends AbstractByteBufAllocator {
     this.account = account;
   }
 
-  /// The HTTP/2 codec encodes response headers into such a buffer. See [#buffer(int)].
+  /// The HTTP/2 codec uses this overload for response headers. See [#buffer(int)].
   @Override
   public ByteBuf buffer() {
     return channel.isWritable() ? pool.directBuffer() : super.buffer();
   }
 
-  /// Most buffers hold headers, which go straight to the socket. They can only pile up once that is
-  /// full, so until then they are not worth charging.
+  /// Most buffers hold headers, which go straight to the socket. They only accumulate once the
+  /// channel is unwritable, so until then they are not worth charging.
   @Override
   public ByteBuf buffer(int initialCapacity) {
     return initialCapacity <= FRAME_HEADER_BYTES && channel.isWritable()
@@ -55,7 +55,7 @@ final class ChargingAllocator extends AbstractByteBufAllocator {
     return new ChargedBuffer(maxCapacity).capacity(initialCapacity);
   }
 
-  /// Codecs use heap buffers only as scratch space of a fixed size.
+  /// Codecs use heap buffers only as fixed-size scratch space.
   @Override
   protected ByteBuf newHeapBuffer(int initialCapacity, int maxCapacity) {
     return pool.heapBuffer(initialCapacity, maxCapacity);
@@ -66,7 +66,7 @@ final class ChargingAllocator extends AbstractByteBufAllocator {
     return true;
   }
 
-  /// Netty's pooled buffers cannot report that they were freed, so this one wraps their memory.
+  /// Netty's pooled buffers have no release hook, so this buffer wraps their memory.
   private final class ChargedBuffer extends UnpooledDirectByteBuf {
     ChargedBuffer(int maxCapacity) {
       super(ChargingAllocator.this, empty, maxCapacity);

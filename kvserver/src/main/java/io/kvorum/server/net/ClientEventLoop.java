@@ -8,11 +8,11 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
-/// An event loop that stays responsive while one client keeps its task queue full (decision 39).
+/// An event loop that stays responsive when one client saturates its task queue (decision 39).
 ///
-/// Netty runs tasks until none are left, and a backlog of writes produces new ones as fast as they
-/// run. This loop polls its sockets after every millisecond of tasks instead. It also keeps
-/// keep-alives and the results of writes in queues of their own, which take turns with Netty's.
+/// Netty runs tasks until the queue is empty, and a write backlog produces new tasks as fast as
+/// they run. This loop instead polls for I/O after every millisecond of task time. Keep-alives and
+/// write results also get separate queues, which are served round-robin with Netty's.
 final class ClientEventLoop extends SingleThreadIoEventLoop {
   private static final long TASK_QUANTUM_NANOS = 1_000_000;
   private static final int QUEUES = 3;
@@ -27,7 +27,7 @@ final class ClientEventLoop extends SingleThreadIoEventLoop {
     super(group, thread, io);
   }
 
-  /// A task queue of this loop. Safe for any thread.
+  /// One of this loop's task queues. Thread-safe.
   final class Lane implements Executor {
     private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
 

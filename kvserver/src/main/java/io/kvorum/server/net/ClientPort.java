@@ -24,14 +24,14 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
-/// Listens for clients. Each socket serves gRPC, HTTP/1.1 and plain HTTP/2 requests. The port adds
-/// gRPC's health and reflection services to the given ones.
+/// Listens for client connections. Each socket serves gRPC, HTTP/1.1 and plain HTTP/2. gRPC's
+/// health and reflection services are added automatically.
 ///
-/// Handlers run on the event loops. The port closes gracefully: it accepts no new connections,
-/// tells clients to go elsewhere, and answers requests in progress. When all are answered or the
-/// grace period is over, it cuts the connections with the streams on them.
+/// Handlers run on the event loops. Shutdown is graceful: the port stops accepting connections,
+/// signals clients to fail over, and drains in-flight requests. Once they finish or the grace
+/// period expires, it closes the remaining connections and their streams.
 public final class ClientPort implements AutoCloseable {
-  /// The common name in the certificate that the client of a connection has presented.
+  /// The common name of the connection's client certificate.
   public static final Attributes.Key<String> COMMON_NAME = Attributes.Key.create("common-name");
 
   private static final long CUT_SECONDS = 2;
@@ -55,12 +55,12 @@ public final class ClientPort implements AutoCloseable {
     this.gate = new ConnectionGate(budget, limits.greeting());
   }
 
-  /// Listens on all points, or on none if one of them fails. Two points that differ only in whether
-  /// they use TLS share one socket.
+  /// Binds all listeners, or none if any of them fails. Two listeners that differ only in their use
+  /// of TLS share a socket.
   ///
-  /// @param tls encrypts the connections of all listen points whose URLs ask for it; must not be
-  ///   empty if there are any
-  /// @throws PortFailure when an address cannot be bound; those already bound are closed again
+  /// @param tls the TLS configuration; required if any listener has a TLS URL
+  /// @throws PortFailure if an address cannot be bound, in which case those already bound are
+  ///   closed
   public static ClientPort open(
       PortLimits limits, NettyEventLoops loops, Optional<Tls> tls, List<ListenPoint> points)
       throws PortFailure {
@@ -138,8 +138,8 @@ public final class ClientPort implements AutoCloseable {
     }
   }
 
-  /// Sets the options of TCP sockets. SO_REUSEADDR is always on, as in Go, so that a member can
-  /// restart while connections of the old process linger.
+  /// Sets TCP socket options. As in Go, SO_REUSEADDR is always enabled, so that a member can
+  /// restart while the old process's connections linger.
   private void networkOptions(NettyServerBuilder builder) {
     builder
         .withOption(ChannelOption.SO_REUSEADDR, true)
@@ -168,40 +168,40 @@ public final class ClientPort implements AutoCloseable {
     }
   }
 
-  @SuppressWarnings("deprecation") // v1alpha: what grpcurl asked for until 2023
+  @SuppressWarnings("deprecation") // v1alpha, for older versions of grpcurl
   private static BindableService reflectionOfOlderTools() {
     return ProtoReflectionService.newInstance();
   }
 
-  /// Returns the addresses at which clients can connect, one per socket, in the order of the listen
-  /// points. For port 0, they have the port that the system has chosen.
+  /// Returns the bound addresses, one per socket, in listener order. Port 0 is resolved to the
+  /// ephemeral port.
   public List<SocketAddress> addresses() {
     List<SocketAddress> addresses = new ArrayList<>();
     servers.forEach(server -> addresses.addAll(server.getListenSockets()));
     return List.copyOf(addresses);
   }
 
-  /// The memory and the connection slots that the clients of this port share.
+  /// Returns the memory and connection budget shared by this port's clients.
   public ClientBudget budget() {
     return budget;
   }
 
-  /// Returns the number of open connections, of any protocol.
+  /// Returns the number of open connections across all protocols.
   public int openConnections() {
     return gate.open().size();
   }
 
-  /// Sets the status in gRPC's health service, which tells clients whether to use this member.
-  /// Calls and streams are served in either case.
+  /// Sets the status reported by gRPC's health service, which clients use to pick a member. Calls
+  /// and streams are served regardless.
   public void recommend(boolean isGoodChoice) {
     health.setStatus(
         HealthStatusManager.SERVICE_NAME_ALL_SERVICES,
         isGoodChoice ? ServingStatus.SERVING : ServingStatus.NOT_SERVING);
   }
 
-  /// Waits up to the grace period for the answers to requests, and then cuts the connections. It
-  /// cuts them below HTTP/2, because grpc-java would reset each stream as cancelled. etcd's client
-  /// gives up a watch that was cancelled, but resumes one whose connection was lost.
+  /// Waits up to the grace period for in-flight requests, and then closes the connections. They are
+  /// closed below the HTTP/2 layer, because grpc-java would reset each stream as canceled, and
+  /// etcd's client resumes a watch after a lost connection but not after a cancellation.
   ///
   /// Must not be called on an event loop.
   @Override
@@ -220,9 +220,9 @@ public final class ClientPort implements AutoCloseable {
     servers.forEach(Server::shutdownNow);
   }
 
-  /// Returns once no request has been in progress for a while, or when the grace period is over.
-  /// Clients learn a round trip late that the port closes, and the requests that they have sent by
-  /// then must be answered, too.
+  /// Blocks until no request has been in flight for a quiet period, or the grace period expires.
+  /// Clients learn of the shutdown a round trip later, and any requests that they send before then
+  /// must also be served.
   private void awaitAnswers() throws InterruptedException {
     int quietMillis = 0;
     for (long waited = 0;
@@ -233,8 +233,8 @@ public final class ClientPort implements AutoCloseable {
     }
   }
 
-  /// Closes an HTTP/1 connection after the exchange in progress. Clients of HTTP/2 are told by
-  /// grpc-java that the port closes.
+  /// Closes an HTTP/1 connection after its current exchange. grpc-java notifies HTTP/2 clients
+  /// itself.
   private static void finish(Channel channel) {
     if (!channel.eventLoop().inEventLoop()) {
       channel.eventLoop().execute(() -> finish(channel));

@@ -22,10 +22,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 
-/// Admits new connections. Each gets an account in the [ClientBudget], which pays for its buffers
-/// and may evict it, a share of its event loop, and a deadline for its first request.
+/// Admits new connections. Each gets a share of its event loop, a deadline for its first request,
+/// and an account in the [ClientBudget], which is charged for its buffers and can evict it.
 ///
-/// Each event loop admits its own connections. What is recorded about them is shared.
+/// Each event loop admits its own connections, but the bookkeeping is shared.
 final class ConnectionGate {
   private static final AttributeKey<ConnectionAccount> ACCOUNT = AttributeKey.valueOf("account");
 
@@ -35,11 +35,11 @@ final class ConnectionGate {
   private final Map<EventLoop, ReadScheduler> schedulers = new ConcurrentHashMap<>();
   private final Object lock = new Object();
 
-  /// The connections that have not sent anything valid yet.
+  /// Connections that have not yet sent valid data.
   @GuardedBy("lock")
   private final Map<Channel, Silent> silent = new HashMap<>();
 
-  /// The same connections by client address, the oldest first.
+  /// The same connections by client address, oldest first.
   @GuardedBy("lock")
   private final Map<String, SequencedSet<Channel>> silentByAddress = new HashMap<>();
 
@@ -50,14 +50,14 @@ final class ConnectionGate {
     this.greeting = greeting;
   }
 
-  /// Returns the account of a connection that was admitted.
+  /// Returns the account of an admitted connection.
   static ConnectionAccount accountOf(Channel channel) {
     return channel.attr(ACCOUNT).get();
   }
 
-  /// Admits a new connection, on its event loop. Before a deadline, it must send a complete HTTP/1
-  /// request head, or HTTP/2's preface with its SETTINGS frame. If too many connections are silent,
-  /// the oldest one from the address that has the most is closed.
+  /// Admits a new connection. Called on its event loop. The client must send a complete HTTP/1
+  /// request head, or the HTTP/2 preface and SETTINGS frame, before a deadline. If too many
+  /// connections are pending, the oldest one from the address with the most is closed.
   void admit(Channel channel) {
     EventLoop loop = channel.eventLoop();
     String address =
@@ -100,7 +100,7 @@ final class ConnectionGate {
     }
   }
 
-  /// Records that the connection has sent something valid, or has closed.
+  /// Removes a connection from the pending set, because it has sent valid data or closed.
   void spoke(Channel channel) {
     synchronized (lock) {
       Silent state = silent.remove(channel);
@@ -112,7 +112,7 @@ final class ConnectionGate {
     }
   }
 
-  /// All connections that are open, of any protocol.
+  /// Returns all open connections across all protocols.
   ChannelGroup open() {
     return open;
   }

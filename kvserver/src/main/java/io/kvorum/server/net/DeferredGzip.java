@@ -5,11 +5,11 @@ import io.grpc.Decompressor;
 import io.grpc.DecompressorRegistry;
 import java.io.InputStream;
 
-/// Accepts gzip-compressed messages, but passes them on as they are.
+/// Accepts gzip-encoded messages but passes them through undecoded.
 ///
-/// grpc-java would inflate them on the event loop, where two kilobytes can turn into megabytes. The
-/// request marshaller recognizes such a message by a stream that is not [io.grpc.KnownLength], and
-/// has it inflated on a pool.
+/// grpc-java would inflate them on the event loop, where two kilobytes can expand to megabytes. The
+/// request marshaller recognizes such a message because its stream is not [io.grpc.KnownLength],
+/// and inflates it on a thread pool.
 final class DeferredGzip implements Decompressor {
   static final DecompressorRegistry REGISTRY =
       DecompressorRegistry.emptyInstance()

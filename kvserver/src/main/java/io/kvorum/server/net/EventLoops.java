@@ -2,24 +2,24 @@ package io.kvorum.server.net;
 
 import java.util.concurrent.Executor;
 
-/// The event loops of client connections, as a request handler sees them.
+/// Gives request handlers access to the event loops of client connections.
 ///
-/// A handler runs on the event loop of its connection. It remembers [#current()] and has its answer
-/// delivered there, so only one thread ever uses a connection. Calls that do not come over the
-/// network (in-process tests, an embedded client) use `() -> Runnable::run`.
+/// A handler runs on its connection's event loop. It captures [#current()] and has its response
+/// delivered there, so that a connection is only ever accessed by one thread. Calls that bypass the
+/// network (in-process tests, embedded clients) use `() -> Runnable::run`.
 @FunctionalInterface
 public interface EventLoops {
 
-  /// Returns the event loop of the calling thread. It fails on every other thread, because an
-  /// answer delivered to the wrong loop would race with its connection.
+  /// Returns the calling thread's event loop. Fails on any other thread, because a response
+  /// delivered to the wrong loop would race with its connection.
   Executor current();
 
-  /// Like [#current()], but other requests do not wait behind its tasks.
+  /// Like [#current()], but its tasks do not delay other requests.
   default Executor currentForWrites() {
     return current();
   }
 
-  /// Like [#current()], but its tasks do not wait behind those of other requests.
+  /// Like [#current()], but its tasks are not delayed by other requests.
   default Executor currentForLiveness() {
     return current();
   }

@@ -11,22 +11,22 @@ import io.netty.channel.socket.DuplexChannel;
 import io.netty.util.ReferenceCountUtil;
 import java.util.concurrent.ScheduledFuture;
 
-/// Closes a connection in a way that lets the client read its last answers. The server ends its
-/// output and drops what still comes in. It closes the socket when the client has closed its side,
-/// or after a short time.
+/// Half-closes the connection and drains its input, so that a TCP reset cannot discard unread
+/// responses. The socket is fully closed when the client closes its end, or after a short timeout.
 ///
-/// If the server closed the socket while the client still sends, even a ping, the kernel would
-/// reset the connection. The client's next write would then fail, and it would lose every answer
-/// that it has not read yet. This handler is the first in the pipeline. The connection's event loop
-/// owns it.
+/// If the server closed the socket while the client was still sending, even just a ping, the kernel
+/// would reset the connection. The client's next write would fail, and it would lose any responses
+/// that it had not read. This handler is first in the pipeline and is confined to the connection's
+/// event loop.
 final class Farewell extends ChannelDuplexHandler {
-  /// Long enough for some round trips between continents.
+  /// Long enough for a few intercontinental round trips.
   private static final long LINGER_MILLIS = 500;
 
   private boolean isLeaving;
 
-  /// Closes a connection at once, without waiting for the client. `Channel#close` would start at
-  /// the other end of the pipeline, where grpc-java first tells the client and waits for an answer.
+  /// Closes a connection immediately, without waiting for the client. `Channel#close` would start
+  /// at the tail of the pipeline, where grpc-java first notifies the client and waits for its
+  /// reply.
   static void cut(Channel channel) {
     if (channel.eventLoop().inEventLoop()) {
       if (channel.isOpen()) {

@@ -38,9 +38,9 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/// Separates plain HTTP requests from gRPC calls on an HTTP/2 connection. It gets each frame from
-/// Netty's decoder before grpc-java does. Streams whose content type is not gRPC become
-/// [HttpExchange]s, and grpc-java never sees them. Owned by the connection's event loop.
+/// Demultiplexes gRPC calls and plain HTTP requests on an HTTP/2 connection. Intercepts each frame
+/// between Netty's decoder and grpc-java. Streams with a non-gRPC content type become
+/// [HttpExchange]s and never reach grpc-java. Confined to the connection's event loop.
 final class GrpcOrHttpFrames extends Http2FrameListenerDecorator {
   private static final AsciiString GRPC = AsciiString.cached("application/grpc");
   private static final HttpVersion HTTP_2 = new HttpVersion("HTTP", 2, 0, true);
@@ -81,8 +81,8 @@ final class GrpcOrHttpFrames extends Http2FrameListenerDecorator {
   }
 
   /// Hides pings on TLS connections from grpc-java's keepalive enforcement. etcd does not enforce
-  /// its policy there, and clients rely on that. The decoder has already sent the acknowledgment,
-  /// and grpc-java closes a connection on which too many of them are unread.
+  /// its policy there, and clients rely on that. The decoder has already sent the ack, and
+  /// grpc-java closes a connection with too many unread acks.
   @Override
   public void onPingRead(ChannelHandlerContext context, long data) throws Http2Exception {
     if (http.tls().isEmpty()) {
@@ -120,7 +120,7 @@ final class GrpcOrHttpFrames extends Http2FrameListenerDecorator {
     }
     switch (stream.<Object>getProperty(streamKey)) {
       case HttpStream request -> request.exchange.body().add(Unpooled.EMPTY_BUFFER, endOfStream);
-      // gRPC requests have no trailers, and grpc-java would take them for a second call.
+      // gRPC requests have no trailers, and grpc-java would treat them as a second call.
       case GrpcStream grpcStream ->
           throw streamError(streamId, Http2Error.PROTOCOL_ERROR, "trailers");
       case null, default -> {
@@ -160,9 +160,9 @@ final class GrpcOrHttpFrames extends Http2FrameListenerDecorator {
             return true;
           });
     } catch (Http2Exception e) {
-      throw new IllegalStateException("the visitor throws nothing", e);
+      throw new IllegalStateException("unexpected visitor exception", e);
     }
-    calls.forEach(GrpcStream::tick); // not while iterating, because a tick may close its stream
+    calls.forEach(GrpcStream::tick); // after iterating, because a tick can close its stream
   }
 
   private void startCall(
@@ -221,27 +221,27 @@ final class GrpcOrHttpFrames extends Http2FrameListenerDecorator {
       case HttpStream request -> {
         request.heldBytes += frameBytes;
         request.exchange.body().add(data, endOfStream);
-        yield 0; // the client may send as much again when the exchange reads on
+        yield 0; // the window is replenished when the exchange reads more
       }
       case null, default -> frameBytes;
     };
   }
 
-  // Resets always go to grpc-java, which counts them and ignores streams that it does not know.
+  // RST_STREAM frames always go to grpc-java, which counts them and ignores unknown streams.
 
   private static boolean isGrpc(CharSequence contentType) {
     return AsciiString.regionMatches(contentType, true, 0, GRPC, 0, GRPC.length());
   }
 
-  /// Converts the headers to the request head that Netty uses for HTTP/1. Netty's own conversion
-  /// expects the pseudo-headers among the others, but grpc-java's decoder keeps them apart.
+  /// Converts HTTP/2 headers to a Netty HTTP/1 request head. Netty's own conversion expects
+  /// pseudo-headers among the regular ones, but grpc-java's decoder stores them separately.
   private static HttpRequest head(Http2Headers headers) {
     HttpRequest head = new DefaultHttpRequest(HTTP_2, HttpMethod.GET, "/");
     CharSequence method = headers.method();
     CharSequence target = headers.path();
     try {
       if (method == null || target == null || target.isEmpty() || target.charAt(0) != '/') {
-        throw new IllegalArgumentException("no method or no path");
+        throw new IllegalArgumentException("missing method or path");
       }
       head.setMethod(HttpMethod.valueOf(method.toString())).setUri(target.toString());
       headers.forEach(header -> head.headers().add(header.getKey(), header.getValue()));
@@ -260,7 +260,7 @@ final class GrpcOrHttpFrames extends Http2FrameListenerDecorator {
     private final ChannelHandlerContext context;
     private final Http2Stream stream;
     private final HttpExchange exchange;
-    private int heldBytes; // received, and still counted against the flow-control window
+    private int heldBytes; // received but not yet returned to the flow-control window
 
     HttpStream(ChannelHandlerContext context, Http2Stream stream, Http2Headers headers) {
       this.context = context;
@@ -293,12 +293,12 @@ final class GrpcOrHttpFrames extends Http2FrameListenerDecorator {
       if (data.isReadable() || part.equals(LastHttpContent.EMPTY_LAST_CONTENT)) {
         written = writeData(data, isLast);
       }
-      context.channel().flush(); // through the HTTP/2 handler, which sends what flow control allows
+      context.channel().flush(); // via the HTTP/2 handler, which applies flow control
       return written;
     }
 
-    /// Copies the data into a buffer of the connection, which is charged while it waits for the
-    /// client. For HTTP/1, Netty makes this copy itself.
+    /// Copies the data into a connection buffer, which stays charged until it is written. For
+    /// HTTP/1, Netty makes this copy itself.
     private ChannelFuture writeData(ByteBuf data, boolean isLast) {
       ByteBuf copy;
       try {
@@ -322,8 +322,8 @@ final class GrpcOrHttpFrames extends Http2FrameListenerDecorator {
       }
     }
 
-    /// Resets the stream if the client still sends: after a complete answer, the rest of the
-    /// request is of no use (RFC 9113 §8.1).
+    /// Resets the stream if the client is still sending, since the rest of the request is not
+    /// needed after a complete response (RFC 9113 §8.1).
     @Override
     public void answered() {
       if (stream.state().remoteSideOpen()) {

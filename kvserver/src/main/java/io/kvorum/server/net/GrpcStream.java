@@ -13,20 +13,20 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// The HTTP/2 stream of a gRPC call, below grpc-java.
+/// The HTTP/2 stream of a gRPC call, underneath grpc-java.
 ///
-/// It follows the length prefixes of the incoming messages. A message that spans several frames is
-/// charged in full as soon as its length is known, and has to arrive by a deadline. A client that
-/// sends too many of them at once is thus rejected before the member has buffered any.
+/// Tracks the length prefixes of inbound messages. A message that spans several frames is charged
+/// in full as soon as its length is known, and must arrive within a deadline. A client that sends
+/// too many concurrently is thus rejected before they are buffered.
 ///
-/// Owned by the event loop of the connection.
+/// Confined to the connection's event loop.
 final class GrpcStream implements CallStream {
   private static final int PREFIX_BYTES = 5;
 
-  /// The heap objects with which grpc-java holds on to one DATA frame, however short.
+  /// grpc-java's heap overhead per buffered DATA frame, regardless of its size.
   private static final int FRAME_OVERHEAD_BYTES = 128;
 
-  /// Messages that need no more than this, such as keep-alives, are never rejected.
+  /// Messages that need at most this much memory, such as keep-alives, are never rejected.
   private static final int SMALL_BYTES = 2 << 10;
 
   private final ChannelHandlerContext context;
@@ -38,14 +38,14 @@ final class GrpcStream implements CallStream {
   private @Nullable Rejection rejection; // null unless the input was rejected
   private Runnable tickAction = () -> {};
 
-  /// The position within the current message, and what has been charged for it.
+  /// The parse position in the current message, and the amount charged for it.
   private static final class Input {
     int prefixBytes;
     long length;
     long missingBytes;
     long frames;
     int ticks;
-    long queuedFrames; // of complete messages that the handler has not requested yet
+    long queuedFrames; // frames of complete messages not yet requested by the handler
     long chargedBytes;
   }
 
@@ -73,20 +73,21 @@ final class GrpcStream implements CallStream {
     }
   }
 
-  /// Accounts for a DATA frame. Returns false if it must be discarded, because the call's input has
-  /// been rejected.
+  /// Accounts for a DATA frame. Returns false if the call's input has been rejected and the frame
+  /// must be discarded.
   ///
-  /// @param maxMessageBytes grpc-java rejects longer messages by itself
+  /// @param maxMessageBytes the size above which grpc-java rejects a message itself
   boolean accept(ByteBuf data, int maxMessageBytes) {
     if (rejection != null) {
       return false;
     }
     boolean beginsMessage = advance(data);
-    // Frames that still wait for the handler have at least one unconsumed byte each.
+    // Each frame still queued for the handler has at least one unconsumed byte.
     input.queuedFrames = Math.min(input.queuedFrames, unconsumedBytes() - data.readableBytes());
     long reservedBytes =
         input.missingBytes > 0 && input.length <= maxMessageBytes
-            ? input.length + input.missingBytes // its decoded form, and the buffers still to come
+            ? input.length
+                + input.missingBytes // the decoded message plus the buffers yet to arrive
             : 0;
     long extraFrames = Math.max(0, input.frames + input.queuedFrames - 1);
     long bytes = reservedBytes + extraFrames * FRAME_OVERHEAD_BYTES;
@@ -101,7 +102,7 @@ final class GrpcStream implements CallStream {
     return true;
   }
 
-  /// Moves past the bytes of a frame. Returns whether they complete a length prefix.
+  /// Advances over a frame's payload. Returns whether it completed a length prefix.
   private boolean advance(ByteBuf data) {
     boolean completesPrefix = false;
     input.frames++;
@@ -137,8 +138,8 @@ final class GrpcStream implements CallStream {
     tickAction = action;
   }
 
-  /// Enforces the deadlines. While the handler is not reading, flow control may be what holds back
-  /// the rest of a message, so that time does not count.
+  /// Enforces deadlines. Time during which the handler is not reading does not count, because flow
+  /// control may be what is delaying the message.
   void tick() {
     if (input.prefixBytes > 0 && unconsumedBytes() == 0 && ++input.ticks == DEADLINE_TICKS) {
       reject(Rejection.TIMED_OUT);
@@ -161,7 +162,8 @@ final class GrpcStream implements CallStream {
 
   @Override
   public void write(byte[] bytes, Runnable taken, Runnable gone) {
-    // gRPC sends its own bytes in a task that may not be queued yet. This write must follow them.
+    // gRPC writes its prefix in a task that may not be queued yet, and this write must come after
+    // it.
     context
         .executor()
         .execute(() -> context.executor().execute(() -> writeNow(bytes, taken, gone)));
@@ -180,7 +182,7 @@ final class GrpcStream implements CallStream {
             gone.run();
           }
         });
-    context.channel().flush(); // through the HTTP/2 handler, which sends what flow control allows
+    context.channel().flush(); // via the HTTP/2 handler, which applies flow control
   }
 
   @Override
@@ -189,7 +191,7 @@ final class GrpcStream implements CallStream {
       var unused =
           encoder.writeRstStream(
               context, stream.id(), Http2Error.INTERNAL_ERROR.code(), context.newPromise());
-      stream.close(); // Netty would keep its data until the client has made room for the reset
+      stream.close(); // otherwise Netty retains the data until the reset can be written
       context.channel().flush();
     }
   }

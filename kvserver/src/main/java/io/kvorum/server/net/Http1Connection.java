@@ -25,21 +25,19 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// One HTTP/1 connection, whose requests are answered one after the other, in their order.
+/// Serves an HTTP/1 connection, handling its requests sequentially and in order.
 ///
-/// Messages are read one at a time: the next piece of a body after the one before was processed,
-/// and one request ahead. TCP therefore slows down a client that sends many requests without
-/// reading the answers, and the server notices a client that leaves. Owned by the connection's
-/// event loop.
+/// Messages are read on demand: one body chunk at a time, and at most one request ahead. This
+/// applies TCP backpressure to a client that pipelines requests without reading the responses,
+/// while still detecting disconnects. Confined to the connection's event loop.
 final class Http1Connection extends SimpleChannelInboundHandler<HttpObject> {
   private static final Logger LOG = LoggerFactory.getLogger(Http1Connection.class);
   private static final int MAX_LINE_BYTES = 8 << 10;
   private static final int MAX_HEADER_BYTES = 32 << 10;
   private static final int MAX_CHUNK_BYTES = 8 << 10;
 
-  /// A connection that waits for its client is closed if the client neither sends nor reads
-  /// anything for so long. The time is longer than the interval of any probe or scrape, so these
-  /// keep their connection.
+  /// A connection that is waiting on its client is closed after this long without reads or writes.
+  /// Longer than any probe or scrape interval, so those connections stay open.
   private static final int IDLE_SECONDS = 180;
 
   private final HttpExchange.Service service;
@@ -69,7 +67,7 @@ final class Http1Connection extends SimpleChannelInboundHandler<HttpObject> {
         new Http1Connection(service, gate));
   }
 
-  /// Closes the connection after the exchange in progress, or at once if there is none.
+  /// Closes the connection after the current exchange, or immediately if there is none.
   static void closeWhenDone(ChannelHandlerContext context) {
     ((Http1Connection) context.handler()).finish(context);
   }
@@ -90,7 +88,7 @@ final class Http1Connection extends SimpleChannelInboundHandler<HttpObject> {
     readOn(context);
   }
 
-  /// Asks Netty for the next message.
+  /// Requests the next message from Netty.
   private void readOn(ChannelHandlerContext context) {
     if (!isReading && context.channel().isActive()) {
       isReading = true;
@@ -98,8 +96,8 @@ final class Http1Connection extends SimpleChannelInboundHandler<HttpObject> {
     }
   }
 
-  /// Asks again if the bytes that came do not complete a message, because the flow control handler
-  /// does not read on by itself.
+  /// Requests more input if the last read did not complete a message, because `FlowControlHandler`
+  /// does not do so automatically.
   @Override
   public void channelReadComplete(ChannelHandlerContext context) {
     if (isReading) {
@@ -129,17 +127,17 @@ final class Http1Connection extends SimpleChannelInboundHandler<HttpObject> {
     next.exchange.start();
   }
 
-  /// The exchange that is in progress.
+  /// The exchange in progress.
   private final class Turn implements HttpExchange.Wire {
     private final ChannelHandlerContext context;
     private final boolean knowsChunks;
     private final HttpExchange exchange;
     private boolean isAnswered;
-    private boolean isLast; // Netty's handler closes the connection after the answer
+    private boolean isLast; // Netty's keep-alive handler closes the connection after the response
 
     Turn(ChannelHandlerContext context, HttpRequest head) {
       this.context = context;
-      this.knowsChunks = head.protocolVersion().isKeepAliveDefault(); // since HTTP/1.1
+      this.knowsChunks = head.protocolVersion().isKeepAliveDefault(); // HTTP/1.1 or later
       this.exchange = new HttpExchange(service, head, this);
     }
 
@@ -190,7 +188,7 @@ final class Http1Connection extends SimpleChannelInboundHandler<HttpObject> {
 
     @Override
     public ChannelFuture writeUnframed(ByteBuf bytes) {
-      // A write from the codec's own context starts at the next handler, so it bypasses the codec.
+      // A write from the codec's context starts at the next handler, which bypasses the codec.
       ChannelHandlerContext codec = context.pipeline().context(HttpServerCodec.class);
       if (codec == null) { // the connection has closed
         bytes.release();
@@ -244,7 +242,7 @@ final class Http1Connection extends SimpleChannelInboundHandler<HttpObject> {
 
   @Override
   public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-    // The client may reset the connection, or send what cannot be decoded.
+    // Connection resets and undecodable input are client errors and are not logged.
     if (!(cause instanceof IOException || cause instanceof DecoderException)) {
       LOG.atWarn().setCause(cause).log("an HTTP connection failed");
     }

@@ -7,23 +7,23 @@ import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 
-/// Charges a connection for the heap in Netty's HTTP/1 decoder: an incomplete request head, and
-/// pipelined requests that wait for their turn.
+/// Charges a connection for the heap held by Netty's HTTP/1 decoder: a partial request head and any
+/// queued pipelined requests.
 ///
-/// The decoder does not expose either, so this class estimates them from the bytes that went in and
-/// did not come out as body content. It sits before the decoder, and [#afterDecoder] behind it.
-/// Owned by the connection's event loop.
+/// The decoder exposes neither, so they are estimated as the bytes that entered it and did not come
+/// out as body content. This handler goes before the decoder, and [#afterDecoder] after it.
+/// Confined to the connection's event loop.
 final class Http1HeadMeter extends ChannelInboundHandlerAdapter {
-  /// A header line or a request of minimal length grows by about this factor when it is decoded.
+  /// The approximate expansion factor when decoding a minimal header line or request.
   private static final int EXPANSION = 24;
 
   private final ConnectionAccount account;
   private final int maxHeadBytes;
   private long pendingBytes;
-  private long lineBufferBytes; // the decoder's own buffer, which never shrinks
+  private long lineBufferBytes; // the decoder's internal buffer, which never shrinks
   private long chargedBytes;
-  private long contentBytes; // that the current read has yielded
-  private boolean hasDecoded; // whether the current read has yielded anything
+  private long contentBytes; // produced by the current read
+  private boolean hasDecoded; // whether the current read produced a message
 
   Http1HeadMeter(ConnectionAccount account, int maxHeadBytes) {
     this.account = account;
@@ -41,8 +41,8 @@ final class Http1HeadMeter extends ChannelInboundHandlerAdapter {
     };
   }
 
-  /// The socket is only read once all earlier messages have been handled. So if a read yields a
-  /// message, whatever is pending afterwards came with that read.
+  /// The socket is read only after all earlier messages have been handled, so if a read produces a
+  /// message, all bytes still pending came from that read.
   @Override
   public void channelRead(ChannelHandlerContext context, Object message) {
     int readBytes = ((ByteBuf) message).readableBytes();

@@ -22,21 +22,21 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Decides by the first bytes which protocol a connection speaks. grpc-java uses it as the protocol
-/// negotiator for all connections of a listen point.
+/// Detects a connection's protocol from its first bytes. Installed as grpc-java's protocol
+/// negotiator for every connection to a listener.
 ///
 /// ```
-/// "PRI "            HTTP/2: grpc-java's handler, with GrpcOrHttpFrames around its listener
-/// other capitals    HTTP/1: Http1Connection
-/// a TLS handshake   refused with an answer of HTTP/1, from which clients see that this is no TLS
-/// anything else     closed (a port scanner, noise)
+/// "PRI "            HTTP/2: grpc-java's handler, with GrpcOrHttpFrames wrapping its listener
+/// other uppercase   HTTP/1: Http1Connection
+/// TLS handshake     rejected with an HTTP/1 response, which tells the client that the port is plaintext
+/// anything else     closed (port scanners, garbage)
 /// ```
 ///
-/// On an encrypted listen point, these are the first bytes after the TLS handshake. ALPN only tells
-/// the client that both protocols are available.
+/// On a TLS listener, detection applies to the first bytes after the handshake. ALPN only
+/// advertises that both protocols are available.
 ///
-/// @param handshakes runs the signatures and certificate checks of TLS handshakes
-/// @param isTlsOptional whether an encrypted listen point also serves plaintext connections
+/// @param handshakes runs TLS handshake cryptography
+/// @param isTlsOptional whether a TLS listener also accepts plaintext connections
 record Http1OrHttp2(
     ConnectionGate gate, FairExecutor handshakes, HttpExchange.Service http, boolean isTlsOptional)
     implements InternalProtocolNegotiator.ProtocolNegotiator {
@@ -61,16 +61,16 @@ record Http1OrHttp2(
   @Override
   public void close() {}
 
-  /// Reads the first bytes. Like grpc-java's own negotiation handlers, it replaces itself in the
-  /// pipeline, and passes on the event from which grpc-java learns the addresses. Owned by the
+  /// Inspects the first bytes. Like grpc-java's own negotiation handlers, it replaces itself in the
+  /// pipeline and forwards the event that carries the connection's addresses. Confined to the
   /// connection's event loop.
   private final class Decision extends ByteToMessageDecoder {
     private final GrpcHttp2ConnectionHandler grpc;
 
-    /// The event of grpc-java. It comes before the first byte.
+    /// grpc-java's negotiation event, which arrives before the first byte.
     private @Nullable ProtocolNegotiationEvent negotiationEvent;
 
-    /// Has no TLS if this connection has none.
+    /// Replaced by a copy without TLS if the connection is plaintext.
     private HttpExchange.Service service = http;
 
     Decision(GrpcHttp2ConnectionHandler grpc) {
@@ -88,8 +88,8 @@ record Http1OrHttp2(
       }
     }
 
-    /// Installs the TLS handler if the first byte begins a handshake, and otherwise steps aside.
-    /// Either way, the next handler gets the bytes that have been read.
+    /// Installs the TLS handler if the first byte starts a handshake, and removes itself otherwise.
+    /// Either way, buffered bytes are forwarded to the next handler.
     private final class TlsDetector extends ByteToMessageDecoder {
       private final ChannelHandler tls;
 
@@ -108,7 +108,7 @@ record Http1OrHttp2(
       }
     }
 
-    /// Skips the work for a client that has disconnected while it waited.
+    /// Skips the task if the client disconnected while it was queued.
     private Executor handshakesOf(Channel channel) {
       return task ->
           handshakes.execute(
@@ -153,7 +153,7 @@ record Http1OrHttp2(
     private void becomeHttp2(ChannelHandlerContext context) {
       ProtocolNegotiationEvent event = negotiationEvent;
       if (event == null) {
-        throw new IllegalStateException("bytes before grpc-java's negotiation event");
+        throw new IllegalStateException("received data before grpc-java's negotiation event");
       }
       grpc.decoder().frameListener(new GrpcOrHttpFrames(grpc, service, gate));
       context
@@ -184,8 +184,8 @@ record Http1OrHttp2(
         refuse(context, first == TLS_HANDSHAKE && service.tls().isEmpty());
         return;
       }
-      grpc.notifyUnused(); // grpc-java forgets the connection, which stays open
-      context.pipeline().removeLast(); // its handler that buffers writes until negotiation is over
+      grpc.notifyUnused(); // grpc-java stops tracking the connection but leaves it open
+      context.pipeline().removeLast(); // grpc-java's handler that buffers writes during negotiation
       Http1Connection.addTo(context.pipeline(), service, gate);
       context.pipeline().remove(this);
     }
@@ -203,7 +203,7 @@ record Http1OrHttp2(
 
     @Override
     public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-      // If TLS has failed, its handler tells the client why, and then closes the connection.
+      // On a TLS failure, the SslHandler sends an alert and then closes the connection.
       if (!(cause.getCause() instanceof SSLException)) {
         Farewell.cut(context.channel());
       }

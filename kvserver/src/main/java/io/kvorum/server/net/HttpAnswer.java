@@ -5,25 +5,25 @@ import java.util.List;
 
 /// A complete HTTP response. `content-length` is added when it is sent.
 ///
-/// @param headers the headers, with names in lower case, as HTTP/2 requires
+/// @param headers the headers, with lowercase names as HTTP/2 requires
 public record HttpAnswer(int status, List<Header> headers, ByteString body) {
 
-  /// The header for a body in JSON.
+  /// The JSON content type header.
   public static final Header JSON = new Header("content-type", "application/json");
 
-  /// One header line.
+  /// An HTTP header.
   public record Header(String name, String value) {}
 
   public HttpAnswer {
     headers = List.copyOf(headers);
   }
 
-  /// Returns an answer in JSON.
+  /// Returns a JSON response.
   public static HttpAnswer json(int status, ByteString body) {
     return new HttpAnswer(status, List.of(JSON), body);
   }
 
-  /// Returns plain text with the headers that Go sends with it.
+  /// Returns a plain-text response with the same headers as Go's HTTP server.
   public static HttpAnswer text(int status, String body) {
     return new HttpAnswer(
         status,

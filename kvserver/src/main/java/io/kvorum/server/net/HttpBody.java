@@ -11,25 +11,24 @@ import java.nio.ByteBuffer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// The body of an HTTP request. The client may send only as much of it as the handler wants to
-/// read, and has to wait with the rest.
+/// The body of an HTTP request. Applies backpressure, so the client can send only as fast as the
+/// handler reads.
 ///
-/// Bytes that were received and not read yet wait in a buffer that is charged to the connection. If
-/// more of them would have to wait than the port allows, the request is refused with 413, and so is
-/// one that announces a longer body.
+/// Unread bytes are held in a buffer that is charged to the connection. The request is rejected
+/// with 413 if its content length or the buffered bytes exceed the port's limit.
 ///
-/// Belongs to the event loop of the connection.
+/// Confined to the connection's event loop.
 public final class HttpBody {
   private final HttpRequest head;
   private final HttpExchange.Wire wire;
   private final int maxBytes;
   private final Consumer<HttpAnswer> refusal;
 
-  /// True while the client waits for `100 Continue` before it sends the body.
+  /// True while the client is waiting for `100 Continue`.
   private boolean isHeldBack;
 
   private ByteBuf waiting = Unpooled.EMPTY_BUFFER;
-  private @Nullable Consumer<ByteBuffer> reader; // null unless one waits for more bytes
+  private @Nullable Consumer<ByteBuffer> reader; // null unless a read is pending
   private boolean isReserved;
   private boolean isShowing;
   private boolean hasEnded;
@@ -43,9 +42,9 @@ public final class HttpBody {
     this.isHeldBack = HttpUtil.is100ContinueExpected(head);
   }
 
-  /// Passes the received bytes to `next`, which takes some by moving the position of the buffer. If
-  /// it takes none, it is called again when more bytes have come, until the body has ended. To read
-  /// a body of several parts, call this method once for each part.
+  /// Passes the received bytes to `next`, which consumes them by advancing the buffer's position.
+  /// If it consumes none, it is called again as more bytes arrive, until the body ends. To read a
+  /// body incrementally, call this method once per message.
   public void read(Consumer<ByteBuffer> next) {
     if (HttpUtil.getContentLength(head, 0L) > maxBytes) {
       refuse();
@@ -55,19 +54,19 @@ public final class HttpBody {
     }
   }
 
-  /// Returns how many bytes may wait to be read.
+  /// Returns the maximum number of buffered bytes.
   public int maxBytes() {
     return maxBytes;
   }
 
-  /// Returns whether the whole body was received.
+  /// Returns whether the entire body has been received.
   public boolean hasEnded() {
     return hasEnded;
   }
 
   private void show() {
     if (isShowing) {
-      return; // the reader asks for the next part: the loop below goes on
+      return; // reentrant read: the loop below handles it
     }
     isShowing = true;
     while (reader != null) {
@@ -84,12 +83,12 @@ public final class HttpBody {
     }
   }
 
-  /// Passes the waiting bytes to one reader, and returns whether that reader is done.
+  /// Passes the buffered bytes to a reader and returns whether its read is complete.
   private boolean isServed(Consumer<ByteBuffer> asked) {
     if (!waiting.isReadable() && !hasEnded) {
       return false;
     }
-    ByteBuf shown = waiting.retain(); // the reader may end the exchange, which drops the body
+    ByteBuf shown = waiting.retain(); // the reader can close the exchange, which discards the body
     ByteBuffer bytes = shown.nioBuffer().asReadOnlyBuffer();
     try {
       asked.accept(bytes);
@@ -125,10 +124,10 @@ public final class HttpBody {
 
   private void refuse() {
     refusal.accept(
-        HttpAnswer.text(413, "the body of a request may have %d bytes\n".formatted(maxBytes)));
+        HttpAnswer.text(413, "request body is limited to %d bytes\n".formatted(maxBytes)));
   }
 
-  /// Adds bytes that the client has sent.
+  /// Appends bytes received from the client.
   void add(ByteBuf more, boolean isLast) {
     hasEnded |= isLast;
     if (isDropped) {
@@ -145,8 +144,8 @@ public final class HttpBody {
     show();
   }
 
-  /// Allocates the buffer for a body of known length at once, if the client has room for it and for
-  /// the decoded request. That way it is rejected early, instead of being evicted halfway.
+  /// Preallocates the buffer for a body of known length, if both it and the decoded request fit in
+  /// the client's share. This rejects the request early rather than evicting the client midway.
   private boolean reserve() {
     long length = Math.min(HttpUtil.getContentLength(head, 0L), maxBytes);
     if (!isReserved && length > 0) {
@@ -159,8 +158,8 @@ public final class HttpBody {
     return true;
   }
 
-  /// Copies the bytes, because a body can come in very small pieces. The buffer at least doubles
-  /// each time it grows.
+  /// Copies the bytes, because a body can arrive in tiny chunks. The buffer at least doubles when
+  /// it grows.
   private void keep(ByteBuf more) {
     if (waiting.capacity() == 0) {
       waiting = wire.context().alloc().directBuffer(more.readableBytes());
@@ -171,7 +170,7 @@ public final class HttpBody {
     waiting.writeBytes(more);
   }
 
-  /// Drops the body, and what the client still sends of it.
+  /// Discards the body, including any bytes that have yet to arrive.
   public void drop() {
     if (!isDropped) {
       isDropped = true;
@@ -196,7 +195,7 @@ public final class HttpBody {
     return isHeldBack;
   }
 
-  /// Returns whether a reader waits for more bytes.
+  /// Returns whether a read is pending.
   boolean isAwaited() {
     return reader != null;
   }

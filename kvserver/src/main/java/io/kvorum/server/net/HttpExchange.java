@@ -30,17 +30,17 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.ScheduledExecutorService;
 
-/// One HTTP request with its answer, the same for HTTP/1 and HTTP/2.
+/// An HTTP request and its response, over either HTTP/1 or HTTP/2.
 ///
 /// ```
-/// request ─▶ send                       the whole answer, at once or later
-///        └─▶ begin ─▶ write … ─▶ end    an answer in pieces, as fast as the client reads them
+/// request ─▶ send                       a complete response, now or later
+///        └─▶ begin ─▶ write … ─▶ end    a streamed response, with backpressure
 /// ```
 ///
-/// The event loop of the connection owns it: handlers and callbacks run there and must not block.
-/// Only [#send] may be called by any thread.
+/// Confined to the connection's event loop, where handlers and callbacks run and must not block.
+/// Only [#send] can be called from any thread.
 public final class HttpExchange {
-  /// Bytes that may wait for the client before the writer of an answer has to pause.
+  /// The high-water mark of unsent bytes, at which the writer must pause.
   private static final int MAX_UNSENT_BYTES = 64 << 10;
 
   private static final ByteString CRLF = ByteString.copyFromUtf8("\r\n");
@@ -50,59 +50,60 @@ public final class HttpExchange {
   static final HttpAnswer TOO_MANY_REQUESTS =
       HttpAnswer.text(429, "etcdserver: too many requests\n");
 
-  /// Answers the HTTP requests of a port.
+  /// Handles a port's HTTP requests.
   @FunctionalInterface
   public interface Handler {
 
-    /// Called on the event loop of the connection as soon as the head of a request has come. A
-    /// request that is never answered holds its connection until the client gives up.
+    /// Called on the connection's event loop as soon as the request head arrives. A request that
+    /// never gets a response holds its connection until the client disconnects.
     void handle(HttpExchange exchange);
   }
 
-  /// What the exchanges of one listen point share.
+  /// State shared by all exchanges on a listener.
   ///
-  /// @param maxBodyBytes how many bytes of a request's body may wait to be read
-  /// @param tls encrypts the connections; empty if they are not encrypted
+  /// @param maxBodyBytes the maximum number of buffered request body bytes
+  /// @param tls empty for plaintext connections
   record Service(Handler handler, int maxBodyBytes, OwedAnswers owed, Optional<Tls> tls) {
     Service withoutTls() {
       return new Service(handler, maxBodyBytes, owed, Optional.empty());
     }
   }
 
-  /// The connection or stream that an exchange is on.
+  /// The HTTP/1 connection or HTTP/2 stream that carries an exchange.
   interface Wire {
     ChannelHandlerContext context();
 
-    /// Sends the head of an answer, a piece of its body, or all of it. The future fails when the
-    /// client does not get it.
+    /// Writes a response head, a body chunk, or a full response. The future fails if it cannot be
+    /// delivered.
     ChannelFuture write(HttpObject part);
 
-    /// Whether a body of unknown length is sent in HTTP/1.1 chunks, one per [#write].
+    /// Returns whether a body of unknown length uses chunked encoding, with one chunk per [#write].
     default boolean isChunked() {
       return false;
     }
 
-    /// Sends bytes without framing them as a chunk. Requires [#isChunked].
+    /// Writes bytes without chunk framing. Requires [#isChunked].
     default ChannelFuture writeUnframed(ByteBuf bytes) {
-      throw new UnsupportedOperationException("only HTTP/1.1 has chunks");
+      throw new UnsupportedOperationException("chunked encoding requires HTTP/1.1");
     }
 
-    /// Lets the client send more of the body.
+    /// Requests more of the body from the client.
     void readOn();
 
-    /// Called when the client has the whole answer.
+    /// Called when the response has been fully written.
     void answered();
 
-    /// Ends the connection or stream in a way that tells the client that the answer is incomplete.
+    /// Aborts the connection or stream, so that the client can tell that the response is
+    /// incomplete.
     void cut();
   }
 
-  /// How much of the answer was sent.
+  /// The state of the response.
   private enum Progress {
     OWED,
     BEGUN,
     COMPLETE,
-    /// The handler was told that its answer is no longer wanted.
+    /// The handler has been notified that the response is no longer needed.
     CANCELLED
   }
 
@@ -114,7 +115,7 @@ public final class HttpExchange {
   private final CallAccount account;
   private final List<Header> headers = new ArrayList<>();
   private Progress progress = Progress.OWED;
-  private boolean isCounted = true; // whether `service.owed` counts it
+  private boolean isCounted = true; // whether it is counted as an in-flight request
   private int unsentBytes;
   private long remainingChunkBytes;
   private Runnable readyAction = () -> {};
@@ -131,7 +132,7 @@ public final class HttpExchange {
     service.owed().add();
   }
 
-  /// Passes the exchange to its handler, unless the request is malformed.
+  /// Dispatches the exchange to its handler, unless the request is malformed.
   void start() {
     if (request.equals(RequestHead.MALFORMED)) {
       refuse(BAD_REQUEST);
@@ -146,31 +147,31 @@ public final class HttpExchange {
     return request;
   }
 
-  /// The account that pays for this exchange.
+  /// Returns the account that this exchange is charged to.
   public CallAccount account() {
     return account;
   }
 
-  /// The event loop that owns this exchange. Any thread may give it tasks.
+  /// Returns the event loop that owns this exchange. Any thread can submit tasks to it.
   public ScheduledExecutorService loop() {
     return wire.context().executor();
   }
 
-  /// Whether the connection is encrypted.
+  /// Returns whether the connection uses TLS.
   public boolean isEncrypted() {
     return service.tls().isPresent();
   }
 
-  /// Returns the common name with which the client has identified itself; see [Tls#commonNameOn].
+  /// Returns the common name of the client certificate. See [Tls#commonNameOn].
   public Optional<String> commonName() {
     return service.tls().flatMap(tls -> tls.commonNameOn(wire.context().channel()));
   }
 
-  /// Opens the WebSocket that the request asks for. From then on, what the client sends is the body
-  /// of the request, and each line of the answer is a message to the client. Returns false if the
-  /// request does not ask in a valid way.
+  /// Upgrades the exchange to a WebSocket. From then on, inbound messages form the request body,
+  /// and each line of the response is sent as a message. Returns false if the upgrade request is
+  /// invalid.
   ///
-  /// @param protocol the subprotocol that the server confirms if the client offers it
+  /// @param protocol the subprotocol to select if the client offers it
   public boolean openWebSocket(String protocol) {
     boolean isOpen =
         WebSocketLines.open(
@@ -181,18 +182,18 @@ public final class HttpExchange {
     return isOpen;
   }
 
-  /// The body of the request. What was not read is dropped once the answer is complete.
+  /// Returns the request body. Unread bytes are discarded once the response is complete.
   public HttpBody body() {
     return body;
   }
 
-  /// Adds headers to the answer that the request will get.
+  /// Adds headers to the eventual response.
   public void addHeaders(List<Header> more) {
     headers.addAll(more);
   }
 
-  /// Sends the whole answer. Does nothing if an answer was already begun, or if the client has
-  /// gone.
+  /// Sends a complete response. Does nothing if a response has already started or the client has
+  /// disconnected.
   public void send(HttpAnswer answer) {
     wire.context().executor().execute(() -> sendNow(answer));
   }
@@ -220,7 +221,7 @@ public final class HttpExchange {
     own.forEach(header -> head.headers().add(header.name(), header.value()));
     headers.forEach(header -> head.headers().add(header.name(), header.value()));
     if (body.isHeldBack()) {
-      HttpUtil.setKeepAlive(head, false); // the client may or may not send the body now
+      HttpUtil.setKeepAlive(head, false); // the client may or may not still send the body
     }
   }
 
@@ -237,7 +238,8 @@ public final class HttpExchange {
 
   @CanIgnoreReturnValue
   private ChannelFuture write(HttpObject part) {
-    Invariant.check(wire.context().executor().inEventLoop(), "an answer from a foreign thread");
+    Invariant.check(
+        wire.context().executor().inEventLoop(), "response written outside the event loop");
     return cutOnFailure(wire.write(part));
   }
 
@@ -250,15 +252,16 @@ public final class HttpExchange {
         });
   }
 
-  /// Says that the answer is that of a gRPC call. A port that closes does not wait for it if the
-  /// call lasts as long as its client wants.
+  /// Marks this exchange as serving a gRPC call. Graceful shutdown does not wait for it if the call
+  /// is long-lived.
   public void answersCall(MethodDescriptor<?, ?> method) {
     if (!OwedAnswers.areOwed(method)) {
       noLongerOwed();
     }
   }
 
-  /// Tells a port that closes not to wait for this answer: it is sent, or may never end.
+  /// Stops graceful shutdown from waiting for this response, because it has been sent or may never
+  /// finish.
   private void noLongerOwed() {
     if (isCounted) {
       isCounted = false;
@@ -266,8 +269,8 @@ public final class HttpExchange {
     }
   }
 
-  /// Begins an answer that is sent in pieces. A port that closes does not wait for its end: the
-  /// client sees that the answer is incomplete, and can ask another member.
+  /// Starts a streamed response. Graceful shutdown does not wait for it: the client can detect the
+  /// truncation and retry on another member.
   public void begin(int status, List<Header> own) {
     if (progress != Progress.OWED) {
       return;
@@ -285,8 +288,8 @@ public final class HttpExchange {
     write(head);
   }
 
-  /// Returns whether the next piece should be written now. A piece that is written anyway takes
-  /// memory until the client has read everything before it.
+  /// Returns whether more data should be written now. Data written regardless is buffered until the
+  /// client has read everything before it.
   public boolean isReady() {
     return progress == Progress.BEGUN && unsentBytes < MAX_UNSENT_BYTES;
   }
@@ -296,9 +299,8 @@ public final class HttpExchange {
     readyAction = action;
   }
 
-  /// Sets the action that runs when the handler's answer is no longer wanted: the client has gone,
-  /// the port has closed, or the request was refused because of its body. If that has already
-  /// happened, the action runs at once.
+  /// Sets the action that runs when the response is no longer needed: the client disconnected, the
+  /// port closed, or the request body was rejected. Runs immediately if that has already happened.
   public void onCancel(Runnable action) {
     cancelAction = action;
     if (progress == Progress.CANCELLED) {
@@ -306,22 +308,22 @@ public final class HttpExchange {
     }
   }
 
-  /// Whether the client receives the pieces of a response as HTTP/1.1 chunks.
+  /// Returns whether a streamed response uses HTTP/1.1 chunked encoding.
   public boolean isChunked() {
     return wire.isChunked();
   }
 
-  /// Starts a chunk that spans the next `bytes` bytes passed to [#write(ByteString)]. Otherwise
-  /// each piece is a chunk of its own. Requires [#isChunked].
+  /// Starts a chunk that spans the next `bytes` bytes passed to [#write(ByteString)]. By default,
+  /// each write is a separate chunk. Requires [#isChunked].
   public void beginChunk(long bytes) {
     if (progress == Progress.BEGUN) {
-      Invariant.check(remainingChunkBytes == 0, "a chunk lacks %d bytes", remainingChunkBytes);
+      Invariant.check(remainingChunkBytes == 0, "chunk is %d bytes short", remainingChunkBytes);
       remainingChunkBytes = bytes;
       writeUnframed(ByteString.copyFromUtf8(Long.toHexString(bytes)).concat(CRLF));
     }
   }
 
-  /// The bytes that are still needed to complete the chunk of [#beginChunk].
+  /// Returns the number of bytes remaining in the chunk started by [#beginChunk].
   public long remainingChunkBytes() {
     return remainingChunkBytes;
   }
@@ -340,7 +342,7 @@ public final class HttpExchange {
     return writeUnframed(remainingChunkBytes == 0 ? piece.concat(CRLF) : piece);
   }
 
-  /// Sends the next piece of an answer that was begun; drops it if the exchange has ended.
+  /// Writes the next data of a streamed response, or drops it if the exchange has closed.
   public void write(ByteString piece) {
     if (progress == Progress.BEGUN && !piece.isEmpty()) {
       unsentBytes += piece.size();
@@ -349,13 +351,13 @@ public final class HttpExchange {
               result -> {
                 if (result.isSuccess()) {
                   wire.context().executor().execute(() -> sent(piece.size()));
-                } // otherwise, the exchange will soon be closed
+                } // on failure, the exchange is about to close
               });
     }
   }
 
-  /// Records that bytes were sent. It runs as a task of its own, so that a writer has to pause even
-  /// if its client reads everything at once. Other connections then get their turn.
+  /// Records that bytes were sent. Runs as a separate task, so that a writer yields to other
+  /// connections even if its client never applies backpressure.
   private void sent(int bytes) {
     boolean wasReady = isReady();
     unsentBytes -= bytes;
@@ -364,34 +366,34 @@ public final class HttpExchange {
     }
   }
 
-  /// Completes an answer that was begun.
+  /// Completes a streamed response.
   public void end() {
     if (progress == Progress.BEGUN) {
       complete(LastHttpContent.EMPTY_LAST_CONTENT);
     }
   }
 
-  /// Ends the exchange in a way that tells the client that the answer is incomplete.
+  /// Aborts the exchange, so that the client can tell that the response is incomplete.
   public void cut() {
     if (progress == Progress.OWED || progress == Progress.BEGUN) {
       wire.cut();
     }
   }
 
-  /// Copies bytes into network memory, where they can wait for the client. Closing the result
-  /// releases the memory. Safe for any thread.
+  /// Copies bytes into network memory, to be buffered until the client reads them. Closing the
+  /// returned stream releases the memory. Thread-safe.
   ///
-  /// @throws IOException if the network memory is used up
+  /// @throws IOException if network memory is exhausted
   public InputStream hold(byte[] bytes, int from, int length) throws IOException {
     try {
       ByteBuf copy = wire.context().alloc().directBuffer(length);
       return new ByteBufInputStream(copy.writeBytes(bytes, from, length), true);
     } catch (OutOfMemoryError e) {
-      throw new IOException("no network memory is left", e);
+      throw new IOException("network memory is exhausted", e);
     }
   }
 
-  /// Ends the exchange because what the client has sent cannot be accepted.
+  /// Rejects an unacceptable request and cancels the exchange.
   void refuse(HttpAnswer answer) {
     switch (progress) {
       case OWED -> {
@@ -404,7 +406,7 @@ public final class HttpExchange {
     }
   }
 
-  /// Returns whether the exchange waits for the client, who could be gone.
+  /// Returns whether the exchange is blocked on the client, which may have disconnected.
   boolean waitsForClient() {
     return switch (progress) {
       case OWED -> body.isAwaited();
@@ -413,7 +415,7 @@ public final class HttpExchange {
     };
   }
 
-  /// Ends the exchange, because it is complete or its connection or stream has closed.
+  /// Releases the exchange after it completes or its connection or stream closes.
   void closed() {
     account.end();
     body.drop();

@@ -18,13 +18,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.UnaryOperator;
 
-/// One URL to listen on, and what is served there.
+/// A listen URL and the services exposed on it.
 public record ListenPoint(ListenUrl url, GrpcCalls calls, HttpExchange.Handler http) {
 
-  /// The gRPC services of a port; [#none()] if it serves only HTTP.
+  /// The gRPC services of a port, or [#none()] if it only serves HTTP.
   ///
-  /// @param services the services without health and reflection, which the port adds
-  /// @param decoding makes a service that the port adds decode its requests within the limits
+  /// @param services the services, excluding health and reflection, which the port adds
+  /// @param decoding applies the request decoding limits to a service added by the port
   public record GrpcCalls(
       List<ServerServiceDefinition> services,
       List<ServerInterceptor> interceptors,
@@ -41,14 +41,14 @@ public record ListenPoint(ListenUrl url, GrpcCalls calls, HttpExchange.Handler h
       return new GrpcCalls(List.of(), List.of(), List.of(), UnaryOperator.identity());
     }
 
-    /// Returns a service as clients reach it: behind the interceptors of the port.
+    /// Wraps a service in the port's interceptors.
     public ServerServiceDefinition guarded(ServerServiceDefinition service) {
       return ServerInterceptors.interceptForward(service, interceptors);
     }
   }
 
-  /// Returns a listen point for every URL in the settings. Client URLs serve gRPC and HTTP, unless
-  /// there are separate URLs for HTTP. Metrics URLs come in addition.
+  /// Returns a listener for each configured URL, including metrics URLs. Client URLs serve both
+  /// gRPC and HTTP, unless separate HTTP URLs are configured.
   public static List<ListenPoint> of(
       MemberConfig.Listeners listeners,
       GrpcCalls calls,
@@ -64,7 +64,8 @@ public record ListenPoint(ListenUrl url, GrpcCalls calls, HttpExchange.Handler h
     return List.copyOf(points);
   }
 
-  /// Whether `other` serves the same at the same address, one of the two with TLS and one without.
+  /// Returns whether `other` exposes the same services at the same address and differs only in its
+  /// use of TLS.
   boolean sharesSocketWith(ListenPoint other) {
     return url.scheme().isEncrypted() != other.url.scheme().isEncrypted()
         && url.scheme().isSocketFile() == other.url.scheme().isSocketFile()
@@ -77,8 +78,8 @@ public record ListenPoint(ListenUrl url, GrpcCalls calls, HttpExchange.Handler h
     exchange.send(HttpAnswer.text(404, "404 page not found\n"));
   }
 
-  /// Returns the address to bind. It removes a socket file that an earlier process has left,
-  /// because the bind would fail otherwise.
+  /// Returns the address to bind, first removing any stale Unix socket file that would make the
+  /// bind fail.
   SocketAddress address(NettyEventLoops loops) throws PortFailure {
     if (url.scheme().isSocketFile()) {
       return socketFile(loops);

@@ -22,11 +22,10 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 
-/// Netty's event loops for client connections. They use native epoll if its library loads, and NIO
-/// otherwise.
+/// The Netty event loops for client connections. Uses native epoll if available, and NIO otherwise.
 ///
-/// The threads `client-n` serve all connections. The expensive steps of TLS handshakes run on as
-/// many threads `handshake-n`, which only start if a port has TLS.
+/// The `client-n` threads serve all connections. Expensive TLS handshake tasks run on an equal
+/// number of `handshake-n` threads, which start only if a port uses TLS.
 public final class NettyEventLoops implements EventLoops, AutoCloseable {
   private static final int MAX_LOOPS = 8;
   private static final int CORES_WITH_ONE_LOOP = 2;
@@ -54,9 +53,9 @@ public final class NettyEventLoops implements EventLoops, AutoCloseable {
     group.forEach(loop -> loops.add((ClientEventLoop) loop));
   }
 
-  /// Returns the number of loops. Machines of up to two cores get one, because `raft`, `log` and
-  /// `apply` need the other core. Larger machines get half as many loops as cores, and at most
-  /// eight.
+  /// Returns the number of loops for a core count. Machines with up to two cores get one, leaving
+  /// the other core for the `raft`, `log` and `apply` threads. Larger machines get one per two
+  /// cores, up to eight.
   public static int loopsFor(int cores) {
     return cores <= CORES_WITH_ONE_LOOP ? 1 : Math.min(MAX_LOOPS, cores / 2);
   }
@@ -92,7 +91,7 @@ public final class NettyEventLoops implements EventLoops, AutoCloseable {
     throw new AssertionError("unreachable");
   }
 
-  /// True when the loops use epoll, which some socket options depend on.
+  /// Returns whether the loops use epoll, which some socket options require.
   boolean areNative() {
     return channelType == EpollServerSocketChannel.class;
   }
@@ -105,13 +104,13 @@ public final class NettyEventLoops implements EventLoops, AutoCloseable {
     return handshakes;
   }
 
-  /// Returns the type of the channel that listens on such a URL.
+  /// Returns the server channel type for a URL.
   Class<? extends ServerChannel> channelType(ListenUrl url) {
     return url.scheme().isSocketFile() ? EpollServerDomainSocketChannel.class : channelType;
   }
 
-  /// Ends the loops after their current tasks, and waits a few seconds for that. Connections must
-  /// be closed before (`ClientPort#close`).
+  /// Shuts down the loops after their current tasks, waiting up to a few seconds. Connections must
+  /// be closed first (`ClientPort#close`).
   @Override
   public void close() {
     handshakeThreads.shutdownNow();

@@ -10,10 +10,9 @@ import io.kvorum.proto.lock.LockGrpc;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/// Counts the requests that a port has to answer before it closes: HTTP requests, and gRPC calls
-/// with a single request. It leaves out streams such as watches and keep-alives, watches of the
-/// health service, and calls that wait for a lock or observe an election. They last as long as
-/// their client wants, and clients resume them at another member.
+/// Counts the in-flight requests that graceful shutdown waits for: HTTP requests and single-request
+/// gRPC calls. Long-lived calls are excluded (watches, keep-alives, health watches, lock waiters
+/// and election observers), because clients resume them on another member.
 final class OwedAnswers extends ServerStreamTracer.Factory {
   private static final Set<String> LASTING =
       Set.of(
@@ -24,7 +23,7 @@ final class OwedAnswers extends ServerStreamTracer.Factory {
 
   private final AtomicInteger requests = new AtomicInteger();
 
-  /// Returns the number of requests that wait for their answer.
+  /// Returns the number of in-flight requests.
   int count() {
     return requests.get();
   }
@@ -37,7 +36,7 @@ final class OwedAnswers extends ServerStreamTracer.Factory {
     requests.decrementAndGet();
   }
 
-  /// Whether calls of a method must be answered before the port closes.
+  /// Returns whether graceful shutdown waits for calls to a method.
   static boolean areOwed(MethodDescriptor<?, ?> method) {
     return method.getType().clientSendsOneMessage()
         && !LASTING.contains(method.getFullMethodName());
@@ -49,7 +48,7 @@ final class OwedAnswers extends ServerStreamTracer.Factory {
   }
 
   private final class Call extends ServerStreamTracer {
-    private boolean isCounted; // written by the event loop of the connection
+    private boolean isCounted; // written by the connection's event loop
 
     @Override
     public void serverCallStarted(ServerCallInfo<?, ?> call) {

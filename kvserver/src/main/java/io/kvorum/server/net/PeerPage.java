@@ -96,7 +96,7 @@ public record PeerPage(int status, Map<String, String> headers, String body) {
             .addKeyValue("error", error)
             .log("TLS request to peer failed");
       }
-      return Optional.empty(); // the member is not running yet, or the URL is not a member's
+      return Optional.empty(); // the member is not up yet, or the URL does not belong to a member
     } catch (TimeoutException e) {
       return Optional.empty();
     } catch (InterruptedException e) {

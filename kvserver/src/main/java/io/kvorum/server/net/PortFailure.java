@@ -1,6 +1,6 @@
 package io.kvorum.server.net;
 
-/// A port could not be opened. The message is for the operator and says which address and why.
+/// Thrown if a port cannot be opened. The message gives the operator the address and the cause.
 public final class PortFailure extends Exception {
   PortFailure(String message) {
     super(message);

@@ -6,15 +6,15 @@ import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.util.Map;
 
-/// The limits of the client port.
+/// Limits for the client port.
 ///
-/// @param maxConnections open connections; beyond it, the tenant that has the most loses one
-/// @param memoryBytes the memory that all clients share (decision 38)
-/// @param maxStreamsPerConnection HTTP/2 streams that a client may have open on one connection
-/// @param maxMessageBytes the largest gRPC message that the port accepts
-/// @param greeting the time within which a connection must send its first complete request head or
-///   SETTINGS frame
-/// @param grace the time that open calls have to end when the port closes
+/// @param maxConnections the maximum number of open connections; beyond it, one is evicted from the
+///   tenant with the most
+/// @param memoryBytes the memory shared by all clients (decision 38)
+/// @param maxStreamsPerConnection the maximum number of concurrent HTTP/2 streams per connection
+/// @param maxMessageBytes the maximum inbound gRPC message size
+/// @param greeting the deadline for a connection's first complete request head or SETTINGS frame
+/// @param grace how long shutdown waits for open calls to complete
 public record PortLimits(
     int maxConnections,
     long memoryBytes,
@@ -25,49 +25,47 @@ public record PortLimits(
     Duration greeting,
     Duration grace) {
 
-  /// How many connections may be open without having sent anything valid. Each takes some 20 KiB,
-  /// and a client sends something as soon as it is connected. Above this number, an old one is
-  /// closed.
+  /// The maximum number of connections that have not sent valid data. Each costs about 20 KiB, and
+  /// real clients send data as soon as they connect. Beyond this limit, an old one is closed.
   static final int MAX_SILENT_CONNECTIONS = 1_024;
 
-  /// How many connections the kernel holds until the member accepts them.
+  /// The size of the kernel's accept queue.
   static final int ACCEPT_BACKLOG = 4_096;
 
-  /// The most bytes that the headers of one request may take. A signed token takes a few KiB.
+  /// The maximum size of a request's headers. A JWT takes a few KiB.
   static final int MAX_HEADER_BYTES = 64 << 10;
 
-  /// How many bytes a stream, or a connection, may send before the server has processed them.
+  /// The HTTP/2 flow-control window, per stream and per connection.
   static final int FLOW_CONTROL_WINDOW_BYTES = 1 << 20;
 
-  /// How many stream resets a connection may cause in [#RESET_WINDOW_SECONDS]. That is far above a
-  /// client that cancels each of its calls, and far below a rapid-reset attack.
+  /// The maximum number of stream resets per connection in [#RESET_WINDOW_SECONDS]. Far above the
+  /// rate of a client that cancels every call, and far below that of a rapid reset attack.
   static final int MAX_RESETS = 20_000;
 
   static final int RESET_WINDOW_SECONDS = 10;
 
-  /// The number of files that the member needs for itself: log, database, peers.
+  /// File descriptors reserved for the WAL, the database and peer connections.
   private static final long RESERVED_FILES = 150;
 
-  /// The heap that an open call takes in Netty, gRPC and its handler, with one small message but
-  /// without its headers.
+  /// The heap used by an open call in Netty, gRPC and its handler, including one small message but
+  /// excluding headers.
   private static final int CALL_HEAP_BYTES = 3_072;
 
   private static final int HEADER_OVERHEAD_BYTES = 96;
 
-  /// The heap that an idle HTTP/2 connection takes.
+  /// The heap used by an idle HTTP/2 connection.
   private static final int CONNECTION_HEAP_BYTES = 12 << 10;
 
-  /// Idle connections may fill a third of the heap beyond this size.
+  /// Idle connections can use up to a third of the heap above this size.
   private static final long BASE_HEAP_BYTES = 64L << 20;
 
   private static final int MIN_CONNECTIONS = 512;
 
   private static final Duration GREETING = Duration.ofSeconds(10);
 
-  /// Returns the limits that follow from the settings, the heap, and how many files the process may
-  /// open.
+  /// Derives the limits from the configuration, the heap size and the file descriptor limit.
   ///
-  /// @throws PortFailure when that limit leaves no room for clients
+  /// @throws PortFailure if the file descriptor limit leaves no room for clients
   public static PortLimits of(MemberConfig config) throws PortFailure {
     long heapBytes = Runtime.getRuntime().maxMemory();
     int fitting = Math.min(connectionsWithin(openFileLimit()), connectionsIn(heapBytes));
@@ -87,8 +85,8 @@ public record PortLimits(
     return Math.clamp(fitting, MIN_CONNECTIONS, Integer.MAX_VALUE);
   }
 
-  /// Estimates the heap that an open request with these headers takes. They are held both as
-  /// received and in parsed form.
+  /// Estimates the heap used by an open request with these headers, which are held both raw and
+  /// parsed.
   static long requestHeapBytes(
       Iterable<? extends Map.Entry<? extends CharSequence, ? extends CharSequence>> headers) {
     long bytes = CALL_HEAP_BYTES;
@@ -107,7 +105,7 @@ public record PortLimits(
     return (int) Math.min(openFileLimit - RESERVED_FILES, Integer.MAX_VALUE);
   }
 
-  /// Returns how many files this process may have open.
+  /// Returns the process's file descriptor limit.
   public static long openFileLimit() {
     return ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean unix
         ? unix.getMaxFileDescriptorCount()

@@ -15,14 +15,14 @@ import io.netty.util.UncheckedBooleanSupplier;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
-/// Shares the time of one event loop among its connections (decision 39).
+/// Shares an event loop's time fairly among its connections (decision 39).
 ///
-/// Each connection gets one socket read per iteration of the loop, sized so that processing it
-/// takes about a millisecond. A connection that overruns this, for example with requests that are
-/// expensive to decode, is suspended. Suspended connections resume in fair order, one per
-/// iteration, so together they delay the others by one read at most.
+/// Each connection gets one socket read per loop iteration, sized to take about a millisecond to
+/// process. A connection that overruns its quantum, for example with requests that are expensive to
+/// decode, is suspended. Suspended connections resume in fair order, one per iteration, so together
+/// they delay the others by at most one read.
 ///
-/// Owned by the event loop.
+/// Confined to the event loop.
 final class ReadScheduler {
   private static final long QUANTUM_NANOS = 1_000_000;
 
@@ -38,7 +38,7 @@ final class ReadScheduler {
     this.nanoClock = nanoClock;
   }
 
-  /// Takes over the reads of a connection that has not read anything yet.
+  /// Starts scheduling a connection's reads. Must be called before its first read.
   void register(Channel channel, ConnectionAccount account) {
     Reader reader = new Reader(channel, account);
     channel.config().setRecvByteBufAllocator(() -> new ReadSize(reader));
@@ -52,7 +52,7 @@ final class ReadScheduler {
     suspended.add(reader.account.client(), reader);
   }
 
-  /// Unlike a plain task, a scheduled one runs only after the loop has polled its sockets.
+  /// Unlike a regular task, a scheduled task runs only after the loop has polled for I/O.
   private void resumeAfterPoll() {
     var unused = loop.schedule(this::resumeNext, 1, TimeUnit.NANOSECONDS);
   }
@@ -66,13 +66,14 @@ final class ReadScheduler {
     next.item().resume();
   }
 
-  /// The first handler of a connection. It measures what the other handlers do with each read.
+  /// The first handler in the pipeline. Measures how long downstream handlers take to process each
+  /// read.
   private final class Reader extends ChannelDuplexHandler {
     private final Channel channel;
     private final ConnectionAccount account;
     private int maxReadBytes = MIN_READ_BYTES;
-    private int readBytes; // in this iteration of the loop
-    private long spentNanos; // on these bytes
+    private int readBytes; // in the current loop iteration
+    private long spentNanos; // time spent processing those bytes
     private boolean isSuspended;
     private boolean wasAutoRead;
     private boolean isReadPending;
@@ -84,8 +85,8 @@ final class ReadScheduler {
 
     @Override
     public void channelRead(ChannelHandlerContext context, Object message) {
-      // A second read in one iteration means that Netty is draining the socket of a client that has
-      // hung up. A first one may still have been requested before the connection was suspended.
+      // A second read in one iteration means that Netty is draining the socket of a disconnected
+      // client. A first read may have been requested before the connection was suspended.
       if ((isSuspended && readBytes > 0) || account.isClosed()) {
         ReferenceCountUtil.release(message);
         Farewell.cut(channel);
@@ -137,7 +138,7 @@ final class ReadScheduler {
     }
   }
 
-  /// Netty's adaptive buffer sizes, capped by the reader, and with a single read per iteration.
+  /// Netty's adaptive buffer sizing, capped per connection and limited to one read per iteration.
   private static final class ReadSize extends RecvByteBufAllocator.DelegatingHandle
       implements RecvByteBufAllocator.ExtendedHandle {
     private static final RecvByteBufAllocator ADAPTIVE =

@@ -13,18 +13,18 @@ import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/// The head of an HTTP request, in the same form for HTTP/1 and HTTP/2.
+/// The head of an HTTP request, normalized across HTTP/1 and HTTP/2.
 ///
-/// @param path decoded path without the query
-/// @param query decoded query parameters; one without `=` has the value ""
-/// @param headers by lower-case name; values of the same name are joined by commas
+/// @param path the decoded path, without the query string
+/// @param query the decoded query parameters; one without `=` has the value ""
+/// @param headers the headers by lowercase name; repeated headers are joined with commas
 public record RequestHead(
     String method,
     String path,
     NavigableMap<String, List<String>> query,
     NavigableMap<String, String> headers) {
 
-  /// Stands for a request head that is not valid.
+  /// The sentinel for an invalid request head.
   static final RequestHead MALFORMED = new RequestHead("", "", new TreeMap<>(), new TreeMap<>());
 
   private static final int MAX_PARAMETERS = 64;
@@ -34,10 +34,10 @@ public record RequestHead(
     headers = Collections.unmodifiableNavigableMap(new TreeMap<>(headers));
   }
 
-  /// Converts what Netty has parsed; returns [#MALFORMED] if that is not possible.
+  /// Converts a Netty request, or returns [#MALFORMED] if it is invalid.
   static RequestHead of(HttpRequest head) {
     boolean lacksHost =
-        head.protocolVersion().equals(HttpVersion.HTTP_1_1) // which requires the header
+        head.protocolVersion().equals(HttpVersion.HTTP_1_1) // HTTP/1.1 requires a Host header
             && !head.headers().contains(HttpHeaderNames.HOST);
     if (head.decoderResult().isFailure() || lacksHost) {
       return MALFORMED;
@@ -53,11 +53,11 @@ public record RequestHead(
     QueryStringDecoder target =
         new QueryStringDecoder(head.uri(), StandardCharsets.UTF_8, true, MAX_PARAMETERS);
     try {
-      HttpUtil.getContentLength(head, 0L); // throws if it is no number
+      HttpUtil.getContentLength(head, 0L); // throws if it is not a number
       return new RequestHead(
           head.method().name(), target.path(), new TreeMap<>(target.parameters()), headers);
     } catch (IllegalArgumentException e) {
-      return MALFORMED; // or the target has an invalid escape
+      return MALFORMED; // invalid content length or percent-encoding
     }
   }
 
@@ -65,12 +65,12 @@ public record RequestHead(
     return Optional.ofNullable(headers.get(name));
   }
 
-  /// Whether the client wants to go on with a WebSocket.
+  /// Returns whether the client requests a WebSocket upgrade.
   public boolean wantsWebSocket() {
     return header("upgrade").filter("websocket"::equalsIgnoreCase).isPresent();
   }
 
-  /// All values of a query parameter, in order.
+  /// Returns all values of a query parameter, in order.
   public List<String> parameters(String name) {
     return query.getOrDefault(name, List.of());
   }

@@ -28,25 +28,25 @@ import io.netty.handler.codec.http.websocketx.WebSocketHandshakeException;
 import io.netty.handler.codec.http.websocketx.WebSocketServerHandshaker13;
 import io.netty.util.ReferenceCountUtil;
 
-/// Carries an [HttpExchange] over a WebSocket. What the client sends becomes the body of the
-/// request, which does not end before the connection does. Each line of the answer becomes a
-/// message, and the end of the answer closes the connection.
+/// Tunnels an [HttpExchange] over a WebSocket. Inbound messages form the request body, which stays
+/// open as long as the connection. Each line of the response is sent as a message, and completing
+/// the response closes the connection.
 ///
 /// ```
 /// network ◀─frames─▶ Netty's WebSocket codec ◀─▶ this handler ◀─HTTP content─▶ Http1Connection
 /// ```
 ///
-/// Owned by the connection's event loop.
+/// Confined to the connection's event loop.
 final class WebSocketLines extends ChannelDuplexHandler {
-  private static final String VERSION = "13"; // of RFC 6455, the only one in use
+  private static final String VERSION = "13"; // RFC 6455, the only version in use
 
   private boolean isWithinLine;
 
   private WebSocketLines() {}
 
-  /// Opens the WebSocket that a request asks for. Returns false if it does not ask in a valid way.
+  /// Performs the WebSocket upgrade. Returns false if the upgrade request is invalid.
   ///
-  /// @param protocol the subprotocol that the server confirms if the client offers it
+  /// @param protocol the subprotocol to select if the client offers it
   static boolean open(
       ChannelPipeline pipeline, HttpRequest request, String protocol, int maxFrameBytes) {
     ChannelHandlerContext http1 = pipeline.context(HttpServerCodec.class);
@@ -78,7 +78,7 @@ final class WebSocketLines extends ChannelDuplexHandler {
   @Override
   public void channelRead(ChannelHandlerContext context, Object message) {
     switch (message) {
-      // A client that does not read its pongs gets no more of them.
+      // Pongs are dropped while the channel is unwritable.
       case PingWebSocketFrame ping when context.channel().isWritable() -> {
         var unused = context.writeAndFlush(new PongWebSocketFrame(ping.content()));
       }
@@ -101,7 +101,8 @@ final class WebSocketLines extends ChannelDuplexHandler {
     }
   }
 
-  /// Writes a part of the answer. A head has no meaning here, so only its body is written.
+  /// Writes part of the response. The status line and headers have no WebSocket equivalent, so only
+  /// the body is written.
   private void writeFrames(ChannelHandlerContext context, HttpObject part, ChannelPromise promise) {
     ByteBuf text = part instanceof HttpContent content ? content.content() : Unpooled.EMPTY_BUFFER;
     boolean isLast = part instanceof LastHttpContent;
@@ -130,8 +131,8 @@ final class WebSocketLines extends ChannelDuplexHandler {
     return frame;
   }
 
-  /// Ignores clients that break the protocol. Netty's codec tells them why it closes the
-  /// connection.
+  /// Ignores protocol violations, for which Netty's codec already sends a close frame with the
+  /// reason.
   @Override
   public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
     if (!(cause instanceof CorruptedFrameException)) {

@@ -42,11 +42,11 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
-/// Connects the member to its peers. It opens the port for them, connects to theirs, and carries
-/// Raft messages, snapshots, and the questions between the members' servers.
+/// Connects this member to its peers: listens on the peer port, dials the other members, and
+/// carries Raft messages, snapshots and peer RPCs.
 ///
-/// This member's Raft node gets the Raft messages from peers. It also learns from here which peers
-/// cannot be reached, and which ones can be again.
+/// Delivers inbound Raft messages to the local Raft node, and notifies it when a peer becomes
+/// unreachable or reachable again.
 public final class PeerSide implements RaftPeers, AutoCloseable {
   private static final int BOOT_EPOCH_SHIFT = 32;
 
@@ -58,21 +58,21 @@ public final class PeerSide implements RaftPeers, AutoCloseable {
   private final PeerTransport transport;
   private final Map<MemberId, String> rejections = new ConcurrentSkipListMap<>();
 
-  /// Learns why this member has to end.
+  /// Notified of conditions that require this member to shut down.
   public interface Ending {
-    /// The member `by` refuses this one because it was removed from the cluster, in which `voters`
-    /// now vote.
+    /// Member `by` rejected the connection because this member was removed from the cluster.
+    /// `voters` is the current set of voters.
     void removed(MemberId by, Set<MemberId> voters);
 
-    /// The connections to the peers can no longer be served.
+    /// The peer transport has failed.
     void failed(Throwable cause);
   }
 
-  /// Starts the transport. It accepts no connection before [#listen], and connects to no peer
-  /// before [#follow].
+  /// Starts the transport. It does not accept connections until [#listen] or dial peers until
+  /// [#follow].
   ///
-  /// @param encryption protects the connections of encrypted URLs
-  /// @param meter counts connections, messages and bytes
+  /// @param encryption secures connections on TLS URLs
+  /// @param meter records connection, message and byte counts
   public PeerSide(
       PeerIdentity self,
       PeerEncryption encryption,
@@ -93,7 +93,7 @@ public final class PeerSide implements RaftPeers, AutoCloseable {
             PeerLimits.standard(RequestSizes.peerMessageBytes(Runtime.getRuntime().maxMemory())),
             encryption,
             new Events(),
-            new Random(nanoClock.getAsLong())); // spreads reconnects over time
+            new Random(nanoClock.getAsLong())); // reconnect jitter
   }
 
   @Override
@@ -105,29 +105,30 @@ public final class PeerSide implements RaftPeers, AutoCloseable {
     return transport.links().send(to, note);
   }
 
-  /// Asks questions of the servers of the other members.
+  /// Returns the RPC layer for requests to other members.
   public PeerCalls calls() {
     return calls;
   }
 
-  /// Tells which peers are connected.
+  /// Returns the tracker of connected peers.
   public Connections connections() {
     return connections;
   }
 
-  /// Why peers reject this member's data directory, with the remedy; one line per peer.
+  /// Returns the reasons why peers reject this member's data directory, each with a suggested fix;
+  /// one line per peer.
   public List<String> rejections() {
     return rejections.entrySet().stream()
         .map(entry -> "member " + entry.getKey() + ": " + entry.getValue())
         .toList();
   }
 
-  /// Carries snapshots to the peers.
+  /// Returns the snapshot transport.
   public SnapshotNetwork snapshots() {
     return transport.snapshots();
   }
 
-  /// Connects to the members of this state, and disconnects everybody else.
+  /// Connects to the members in `state` and disconnects from all other peers.
   public void follow(ClusterState state) {
     Map<MemberId, List<PeerAddress>> peers = new TreeMap<>();
     for (Member member : state.membership().getMembersList()) {
@@ -141,18 +142,18 @@ public final class PeerSide implements RaftPeers, AutoCloseable {
     transport.links().update(peers);
   }
 
-  /// Has the peers check this member again if a snapshot has changed its backup fingerprint.
+  /// Makes peers revalidate this member if installing a snapshot changed its backup fingerprint.
   public void updateBackupFingerprint(OptionalLong fingerprint) {
     transport.links().updateBackupFingerprint(fingerprint);
   }
 
-  /// Opens the peer port. This comes before [#follow], because peers connect back at once.
+  /// Opens the peer port. Call this before [#follow], because peers dial back immediately.
   ///
-  /// @param known records which store belongs to which member; from now on, only the port uses it
-  /// @param cluster the cluster's state as of the last applied batch
-  /// @param answers answers questions from the servers of the peers
-  /// @param snapshots receives the snapshots that peers send
-  /// @throws IOException if one of the URLs cannot be listened on
+  /// @param known maps members to their stores; owned by the listener from now on
+  /// @param cluster supplies the cluster state as of the last applied batch
+  /// @param answers serves requests from peers
+  /// @param snapshots receives inbound snapshots
+  /// @throws IOException if a URL cannot be bound
   public void listen(
       MemberConfig config,
       KnownPeers known,
@@ -163,7 +164,7 @@ public final class PeerSide implements RaftPeers, AutoCloseable {
     List<PeerAddress> addresses = new ArrayList<>();
     for (ListenUrl url : config.listeners().peerUrls()) {
       if (url.scheme().isSocketFile()) {
-        Files.deleteIfExists(Path.of(url.host())); // left by a process that was killed
+        Files.deleteIfExists(Path.of(url.host())); // stale socket file from a killed process
       }
       addresses.add(
           new PeerAddress(
@@ -187,7 +188,7 @@ public final class PeerSide implements RaftPeers, AutoCloseable {
 
   private void received(Envelope envelope) {
     if (!raft.receive(envelope)) {
-      meter.droppedIncoming(envelope.from()); // Raft's inbox is full
+      meter.droppedIncoming(envelope.from()); // the Raft inbox is full
     }
   }
 
@@ -204,7 +205,7 @@ public final class PeerSide implements RaftPeers, AutoCloseable {
     transport.close();
   }
 
-  /// Passes the events of the transport on to Raft, the open calls and the metrics.
+  /// Forwards transport events to Raft, the RPC layer and the metrics.
   private final class Events implements PeerListener {
     @Override
     public void unreachable(MemberId peer) {

@@ -6,11 +6,11 @@ import io.kvorum.replica.state.ClusterState;
 import io.kvorum.server.config.MemberConfig;
 import java.util.Optional;
 
-/// The page `/version`, for clients and for peers (spec/operations.md §2.1).
+/// Renders the `/version` endpoint for clients and peers (spec/operations.md §2.1).
 public final class VersionPage {
   private VersionPage() {}
 
-  /// The page for clients, which has etcd's fields and no others.
+  /// Returns the body for clients, which contains exactly etcd's fields.
   public static String of(MemberConfig config, ClusterState cluster) {
     Optional<String> version = cluster.version().map(ClusterVersion::getClusterVersion);
     return "{\"etcdserver\":\"%s\",\"etcdcluster\":\"%s\",\"storage\":\"%s\"}"
@@ -18,8 +18,8 @@ public final class VersionPage {
             config.reportedVersion(), version.orElse("not_decided"), version.orElse("unknown"));
   }
 
-  /// The page for peers. It also has the feature level that the cluster has reached, which a member
-  /// must know before it joins.
+  /// Returns the body for peers. It adds the cluster's feature level, which a member must check
+  /// before joining.
   static String forPeers(MemberConfig config, ClusterState cluster) {
     int level = cluster.version().map(ClusterVersion::getFeatureLevel).orElse(FeatureLevel.FIRST);
     String page = of(config, cluster);

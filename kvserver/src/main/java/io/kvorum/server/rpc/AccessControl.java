@@ -21,12 +21,12 @@ import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 
-/// Finds out who makes a call, and whether he may do what he asks for (decision 28). The services
-/// reach the keys only through this class: whoever wants to read a state has to say what.
+/// Authenticates and authorizes calls (decision 28). Services can reach the keyspace only through
+/// this class, and must declare what they intend to read.
 ///
-/// Methods that concern the current call must run in its gRPC context. Safe for any thread.
+/// Methods that refer to the current call must run in its gRPC context. Thread-safe.
 public final class AccessControl {
-  /// What a read may do on an event loop: about 20 µs of work, and no disk I/O.
+  /// The budget for a read on an event loop: about 20 µs of work and no disk I/O.
   public static final ReadLimit INLINE = new ReadLimit(ReadLimit.Tier.MEMORY, 20, 64 << 10, 64);
 
   private static final Optional<Requester> NOBODY = Optional.of(Requester.NOBODY);
@@ -36,7 +36,7 @@ public final class AccessControl {
   private final boolean acceptsCertificates;
   private final ConfirmedReads confirmed;
 
-  /// @param acceptsCertificates whether the common name of a client's certificate is its user name
+  /// @param acceptsCertificates whether a client certificate's CN is used as the user name
 
   public AccessControl(
       MvccStore store, Tokens tokens, boolean acceptsCertificates, ConfirmedReads confirmed) {
@@ -46,28 +46,28 @@ public final class AccessControl {
     this.confirmed = confirmed;
   }
 
-  /// The users and roles that readers see now.
+  /// Returns the auth state currently visible to readers.
   public AuthState state() {
     return store.auth(AuthState::of);
   }
 
-  /// Whether requests need permission at all.
+  /// Returns whether auth is enabled.
   public boolean isOn() {
     return state().isEnabled();
   }
 
-  /// The newest revision of the store.
+  /// Returns the store's current revision.
   public long head() {
     return store.head();
   }
 
-  /// Returns who makes the current call. Empty if the call has a token that is not valid.
+  /// Returns the principal of the current call, or empty if its token is invalid.
   Optional<Requester> requester() {
     AuthState state = state();
     return state.isEnabled() ? requester(Caller.ofCurrentCall(), state) : NOBODY;
   }
 
-  /// Attributes the current call to the user who owns its token, if it has a valid one.
+  /// Attributes the current call to the owner of its token, if the token is valid.
   void identify(CallAccount account) {
     Optional<String> token = Caller.ofCurrentCall().token();
     if (token.isPresent()) {
@@ -77,7 +77,7 @@ public final class AccessControl {
     }
   }
 
-  /// Returns who a caller is, for the users and roles in `state`. Empty if his token is not valid.
+  /// Resolves a caller's principal against `state`. Returns empty if the token is invalid.
   Optional<Requester> requester(Caller caller, AuthState state) {
     if (!state.isEnabled()) {
       return NOBODY;
@@ -96,14 +96,14 @@ public final class AccessControl {
         .or(() -> NOBODY);
   }
 
-  /// Returns the context for requests that are made much later in the name of the current call, as
-  /// when its client waits for a lock. The client has to show only now who it is ([UserProof]). The
-  /// context does not end with the call.
+  /// Returns a context for requests made much later on behalf of the current call, such as while
+  /// its client waits for a lock. Credentials are verified only now (see [UserProof]). The context
+  /// outlives the call.
   public Context lastingContext() {
     return lasting(Caller.ofCurrentCall()).context().fork();
   }
 
-  /// Returns the caller of a call that lasts. He has to show only now who he is.
+  /// Returns the caller for a long-lived call, whose credentials are verified only now.
   Caller lasting(Caller caller) {
     AuthState state = state();
     return requester(caller, state).orElse(Requester.NOBODY) instanceof Requester.User user
@@ -111,8 +111,8 @@ public final class AccessControl {
         : caller;
   }
 
-  /// Whether this member has to apply more entries before it can tell whose token a caller has.
-  /// There may be such a token although access control is still off here.
+  /// Returns whether this member must apply more entries before it can resolve the caller's token.
+  /// This can happen even while auth still appears disabled locally.
   boolean mustWaitFor(Caller caller) {
     return caller.token().isPresent()
         && tokens.mayFollow(caller.token().get(), store.appliedIndex());
@@ -122,12 +122,12 @@ public final class AccessControl {
     return caller.token().filter(tokens::isJustIssued).isPresent();
   }
 
-  /// Returns why the current call may not do something, or nothing if it may.
+  /// Authorizes the current call. Returns the reason for denial, or empty if access is allowed.
   public Optional<AuthRefusal> refusal(RequiredAccess access) {
     return refusal(Caller.ofCurrentCall(), access);
   }
 
-  /// Returns why a caller may not do something, or nothing if he may.
+  /// Authorizes a caller. Returns the reason for denial, or empty if access is allowed.
   Optional<AuthRefusal> refusal(Caller caller, RequiredAccess access) {
     if (!isOn()) {
       return Optional.empty();
@@ -145,12 +145,12 @@ public final class AccessControl {
         (lease, condition) -> pinned.allAttached(lease.value(), condition));
   }
 
-  /// Like [#refusal(RequiredAccess)], for a request that does not concern leases.
+  /// Like [#refusal(RequiredAccess)], for a request that does not involve leases.
   public Optional<AuthRefusal> refusal(AuthState state, RequiredAccess access) {
     return refusal(Caller.ofCurrentCall(), state, access, (lease, condition) -> false);
   }
 
-  /// Like [#refusal(RequiredAccess)], for a state that the caller has pinned.
+  /// Like [#refusal(RequiredAccess)], against an already pinned state.
   public Optional<AuthRefusal> refusal(ReadTxn pinned, RequiredAccess access) {
     return refusal(Caller.ofCurrentCall(), pinned, access);
   }
@@ -162,14 +162,14 @@ public final class AccessControl {
         .orElse(Optional.of(AuthRefusal.INVALID_TOKEN));
   }
 
-  /// Continues when this member has the users and roles that were in force when this method was
-  /// called. What another member has told must not be shown with older ones.
+  /// Runs `then` once this member has applied all auth changes committed before this call. Data
+  /// obtained from another member must not be authorized against stale permissions.
   public void whenCurrent(Runnable then, Consumer<Status> failure) {
     confirmed.whenConfirmed(then, failure);
   }
 
-  /// Authorizes the current call for the keys of leases, and continues on `loop`, in the context of
-  /// the call. If there are more than a few keys, they are examined on `threads`.
+  /// Authorizes the current call for the keys attached to leases, then continues on `loop` in the
+  /// call's context. If there are more than a few keys, the check runs on `threads`.
   public void authorizeLeases(
       RequiredAccess.Leases access,
       Executor threads,
@@ -206,8 +206,8 @@ public final class AccessControl {
         });
   }
 
-  /// Whether the ranges together hold only a few keys now, and those are in memory. It is cheap
-  /// enough for an event loop, and reveals nothing to the caller.
+  /// Returns whether the ranges currently contain only a few keys in total, all of them in memory.
+  /// Cheap enough for an event loop, and reveals nothing to the client.
   public boolean areShort(List<KeyRange> ranges) {
     try (ReadTxn newest = store.read()) {
       newest.limitTo(INLINE);
@@ -218,11 +218,10 @@ public final class AccessControl {
     }
   }
 
-  /// Pins the newest state of the store for a range or a transaction of the current call. The
-  /// caller closes it.
+  /// Pins the latest store state for the current call's range or transaction. The caller must close
+  /// it.
   ///
-  /// @throws io.grpc.StatusRuntimeException if the call may not read that, according to the users
-  ///   and roles of the same state
+  /// @throws io.grpc.StatusRuntimeException if the auth state in that same view denies the read
   public ReadTxn pin(MessageLite request) {
     ReadTxn pinned = store.read();
     if (!pinned.auth(AuthState::of).isEnabled()) {
@@ -242,8 +241,8 @@ public final class AccessControl {
     return pinned;
   }
 
-  /// Pins the newest state of the store for a read that is authorized separately: by the applier,
-  /// or with [#refusal(ReadTxn, RequiredAccess)].
+  /// Pins the latest store state for a read that is authorized separately, either by the applier or
+  /// with [#refusal(ReadTxn, RequiredAccess)].
   public ReadTxn pinForAnswer() {
     return store.read();
   }

@@ -5,8 +5,8 @@ import java.io.InputStream;
 import java.util.zip.GZIPInputStream;
 import java.util.zip.ZipException;
 
-/// A gzip stream that cannot overflow the stack. [GZIPInputStream] recurses once for each empty
-/// member (RFC 1952 §2.2) that it skips, and such a member takes only 20 bytes.
+/// A gzip stream that guards against stack overflow. [GZIPInputStream] recurses once for each empty
+/// member (RFC 1952 §2.2) that it skips, and such a member is only 20 bytes long.
 final class BoundedGzipInputStream extends GZIPInputStream {
   private static final int MAX_DEPTH = 64;
 

@@ -17,18 +17,17 @@ import java.util.Iterator;
 import java.util.Optional;
 import java.util.Set;
 
-/// Refuses calls before their handler sees them: calls with invalid metadata, calls that require a
-/// leader while this member knows none (spec/api.md §4.1 steps 4 and 5, spec/api.md §5.1), and
-/// calls that a learner does not serve (spec/api.md §3.5). On a learner [ConfirmedReads] also
-/// refuses linearizable reads.
+/// Rejects calls before they reach their handler if they have invalid metadata, require a leader
+/// when none is known (spec/api.md §4.1 steps 4 and 5, spec/api.md §5.1), or are not supported on a
+/// learner (spec/api.md §3.5). On a learner, [ConfirmedReads] also rejects linearizable reads.
 ///
-/// Header values are read as raw bytes through an internal marshaller of grpc-java, because its
-/// public marshallers replace every byte that is not ASCII.
+/// Header values are read as raw bytes through an internal grpc-java marshaller, because the public
+/// ones replace non-ASCII bytes.
 final class CallChecks implements ServerInterceptor {
-  /// The client's API version. It is only checked to be valid UTF-8.
+  /// The client's API version. Only validated as UTF-8.
   private static final Metadata.Key<byte[]> CLIENT_API_VERSION = rawKey("client-api-version");
 
-  /// `true` if the client requires that this member knows a leader.
+  /// `true` if the client requires this member to have a leader.
   private static final Metadata.Key<byte[]> HAS_LEADER = rawKey("hasleader");
 
   private static final Set<String> SERVED_BY_LEARNERS =
@@ -51,7 +50,7 @@ final class CallChecks implements ServerInterceptor {
     this.start = start;
   }
 
-  /// Starts the handler of a call that has passed the checks.
+  /// Starts the handler of a call that has passed validation.
   interface Start {
     <Q, A> ServerCall.Listener<Q> start(
         ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> handler);
@@ -76,13 +75,13 @@ final class CallChecks implements ServerInterceptor {
         : start.start(call, headers, next);
   }
 
-  /// Whether calls of the method go on until the client ends them.
+  /// Returns whether calls to this method stay open until the client closes them.
   private static boolean isOpenEnded(MethodDescriptor<?, ?> method) {
     return !method.getType().clientSendsOneMessage()
         || method.getFullMethodName().equals(ElectionGrpc.getObserveMethod().getFullMethodName());
   }
 
-  /// Whether this member is a learner and does not serve the method of the call.
+  /// Returns whether this member is a learner and the method is not supported on learners.
   boolean isRefusedByLearner(ServerCall<?, ?> call) {
     return standing.isLearner()
         && !SERVED_BY_LEARNERS.contains(call.getMethodDescriptor().getFullMethodName());

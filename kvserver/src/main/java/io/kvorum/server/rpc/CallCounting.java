@@ -17,8 +17,8 @@ import java.util.Objects;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongSupplier;
 
-/// Reports every call of one service to its meters. It is the outermost interceptor, so it also
-/// counts the calls that [CallChecks] refuses.
+/// Records metrics for every call to one service. As the outermost interceptor, it also counts
+/// calls that [CallChecks] rejects.
 final class CallCounting implements ServerInterceptor {
   private static final String UNARY = "unary";
   private static final Metadata.Key<String> CLIENT_VERSION =
@@ -73,8 +73,8 @@ final class CallCounting implements ServerInterceptor {
     };
   }
 
-  /// Returns the type that the proto file declares. The method descriptor may have another one,
-  /// because [KvService] registers some unary methods as streaming methods.
+  /// Returns the method type declared in the proto file. The descriptor's type can differ, because
+  /// [KvService] registers some unary methods as streaming.
   private static String typeName(MethodDescriptor<?, ?> method) {
     if (!(method.getSchemaDescriptor() instanceof ProtoMethodDescriptorSupplier schema)) {
       throw new IllegalArgumentException(method + " is not a method of a proto file");
@@ -86,7 +86,7 @@ final class CallCounting implements ServerInterceptor {
     return clientStreams ? "client_stream" : UNARY;
   }
 
-  /// Returns the Go name of a status code, which etcd's metrics use.
+  /// Returns the Go name of a status code, as used in etcd's metrics.
   static String goName(Status.Code code) {
     return switch (code) {
       case OK -> "OK";
@@ -109,8 +109,8 @@ final class CallCounting implements ServerInterceptor {
     };
   }
 
-  /// Counts the messages that the handler sends. It reports the end of the call once, no matter
-  /// whether the handler closes the call or the client cancels it.
+  /// Counts sent messages and records completion exactly once, whether the handler closes the call
+  /// or the client cancels it.
   private static final class CountedCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
     private final MethodMeter meter;
     private final LongSupplier nanoClock;

@@ -1,28 +1,28 @@
 package io.kvorum.server.rpc;
 
-/// Counts the calls of all services (`grpc_server_*` metrics of spec/operations.md §3). Because of
-/// this interface the metrics do not depend on gRPC, and the services do not depend on the metrics.
+/// Records the `grpc_server_*` metrics for all services (spec/operations.md §3). Decouples the
+/// metrics implementation from gRPC and the services.
 @FunctionalInterface
 public interface CallMeters {
 
-  /// Counts nothing.
+  /// A no-op implementation.
   CallMeters NONE = (type, service, method) -> MethodMeter.NONE;
 
-  /// Returns the meter of one method. The server asks for all meters when it starts, so the metrics
-  /// list every method from the beginning.
+  /// Returns the recorder for one method. The server requests all of them at startup, so that every
+  /// method is exported from the start.
   ///
   /// @param type `unary`, `client_stream`, `server_stream` or `bidi_stream`
-  /// @param service the full name, for example `etcdserverpb.KV`
-  /// @param method the name, for example `Range`
+  /// @param service the full service name, for example `etcdserverpb.KV`
+  /// @param method the method name, for example `Range`
   MethodMeter of(String type, String service, String method);
 
-  /// A client has started a call.
+  /// Records that a client started a call.
   ///
   /// @param type `unary` or `stream`
-  /// @param version the API version that the client names, or `unknown`
+  /// @param version the API version reported by the client, or `unknown`
   default void clientRequest(String type, String version) {}
 
-  /// Counts the calls of one method. It must not block, because event loops call it.
+  /// Records the calls to one method. Called on event loops, so it must not block.
   interface MethodMeter {
     MethodMeter NONE =
         new MethodMeter() {
@@ -41,16 +41,16 @@ public interface CallMeters {
 
     void started();
 
-    /// The server has received one request message.
+    /// Records a received request message.
     void received();
 
-    /// The handler has sent one response message.
+    /// Records a sent response message.
     void sent();
 
-    /// The call has ended.
+    /// Records the completion of a call.
     ///
-    /// @param code the status code as Go spells it: `OK`, `Canceled`, `NotFound`, ...
-    /// @param nanos the time since the call started
+    /// @param code the Go name of the status code: `OK`, `Canceled`, `NotFound`, ...
+    /// @param nanos the duration of the call
     void handled(String code, long nanos);
   }
 }

@@ -10,12 +10,12 @@ import java.util.concurrent.TimeoutException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Allows the server to reset a call whose client does not read the answer. Closing such a call
-/// with a status has no effect, because the status waits behind the queued answer.
+/// Lets the server reset the stream of a slow consumer. Closing such a call with a status has no
+/// effect, because the trailers are queued behind the unread response.
 ///
-/// gRPC resets a stream when the context of its call ends with a `TimeoutException`, but it offers
-/// no way to end that context. This class therefore gives every call a context that can be
-/// cancelled. The context also holds the [CallStream] of the call and its [CallAccount].
+/// gRPC resets a stream when the call's context is canceled with a `TimeoutException`, but offers
+/// no way to cancel that context. This tracer therefore gives every call a cancellable context,
+/// which also carries the call's [CallStream] and [CallAccount].
 public final class CallResets extends ServerStreamTracer.Factory {
   private static final Logger log = LoggerFactory.getLogger(CallResets.class);
 
@@ -45,19 +45,18 @@ public final class CallResets extends ServerStreamTracer.Factory {
     return RESETTABLE_CALL;
   }
 
-  /// Returns the context of the call that the current thread is handling, as an argument for
-  /// [#reset].
+  /// Returns the current call's cancellable context, to be passed to [#reset].
   public static Optional<Context.CancellableContext> ofCurrentCall() {
     return Optional.ofNullable(RESETTABLE.get());
   }
 
-  /// Returns the [CallStream] of the call that the current thread is handling.
+  /// Returns the current call's [CallStream].
   public static Optional<CallStream> streamOfCurrentCall() {
     return Optional.ofNullable(STREAM.get());
   }
 
-  /// Returns an action that resets the call that the current thread is handling, on its event loop.
-  /// The client takes this for a broken connection, so it resumes its watches.
+  /// Returns an action that resets the current call, on its event loop. The client treats this as a
+  /// broken connection and resumes its watches.
   public static Runnable cutOffOfCurrentCall() {
     Optional<CallStream> body = streamOfCurrentCall();
     Optional<Context.CancellableContext> resettable = ofCurrentCall();
@@ -68,8 +67,8 @@ public final class CallResets extends ServerStreamTracer.Factory {
     };
   }
 
-  /// Resets the stream of the call and discards everything that is queued for it.
+  /// Resets the call's stream and discards all data queued for it.
   public static void reset(Context.CancellableContext call) {
-    call.cancel(new TimeoutException("the client took too long to read the answer"));
+    call.cancel(new TimeoutException("the client took too long to read the response"));
   }
 }

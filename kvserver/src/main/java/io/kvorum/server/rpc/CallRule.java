@@ -2,28 +2,28 @@ package io.kvorum.server.rpc;
 
 import io.kvorum.replica.auth.RequiredAccess;
 
-/// When the callers of a method are judged, once access control is on. Every method that a member
-/// serves needs a row in [#of]; a method without one is refused.
+/// Defines when calls to an RPC method are authorized while auth is enabled. Every method that a
+/// member serves must be listed in [#of]; unlisted methods are denied.
 enum CallRule {
-  /// Never: anybody may call it.
+  /// Never authorized: the method is open to all clients.
   ANYBODY,
-  /// When the request arrives, and again before the answer leaves, because it shows what the member
-  /// knows by then. Everybody may call the method who has said who he is. If it concerns keys, the
-  /// handler judges these in addition.
+  /// Requires an authenticated user. Checked on arrival and again before responding, because the
+  /// response reflects the member's state at that time. If the method accesses keys, the handler
+  /// also checks key permissions.
   ANY_USER,
-  /// Like [#ANY_USER], but the method needs the role `root`.
+  /// Like [#ANY_USER], but requires the `root` role.
   ROOT,
-  /// When the request arrives. The method changes something and needs the role `root`. Its answer
-  /// always leaves: the client must learn what has happened.
+  /// A mutation that requires the `root` role. Checked only on arrival; the response is always
+  /// sent, because the client needs to know the outcome.
   ROOT_TO_CHANGE,
-  /// By the handler, with the state from which it makes the answer.
+  /// Authorized by the handler, against the state that it builds the response from.
   WHEN_READ,
-  /// By every member, when it applies the command.
+  /// Authorized by every member when it applies the command.
   WHEN_APPLIED,
-  /// Nobody has decided yet who may call the method, so nobody may.
+  /// No policy is defined for the method, so all calls are denied.
   MISSING;
 
-  /// Returns what a request needs when it arrives.
+  /// Returns the access required when the request arrives.
   public RequiredAccess atArrival() {
     return switch (this) {
       case ANYBODY, WHEN_READ, WHEN_APPLIED -> RequiredAccess.NOTHING;
@@ -33,18 +33,18 @@ enum CallRule {
     };
   }
 
-  /// Returns what the answer needs when it leaves.
+  /// Returns the access required when the response is sent.
   public RequiredAccess atAnswer() {
     return this == ROOT_TO_CHANGE ? RequiredAccess.NOTHING : atArrival();
   }
 
-  /// Returns the rule for a method.
+  /// Returns the policy for a method.
   ///
-  /// @param method the full name, such as `etcdserverpb.KV/Range`
+  /// @param method the full method name, such as `etcdserverpb.KV/Range`
   public static CallRule of(String method) {
     return switch (method) {
       case "etcdserverpb.KV/Range", "etcdserverpb.KV/RangeStream" -> WHEN_READ;
-      case "etcdserverpb.KV/Txn" -> WHEN_READ; // those that write are judged when they are applied
+      case "etcdserverpb.KV/Txn" -> WHEN_READ; // write txns are authorized on apply
       case "etcdserverpb.KV/Put", "etcdserverpb.KV/DeleteRange" -> WHEN_APPLIED;
       case "etcdserverpb.KV/Compact" -> ROOT_TO_CHANGE;
 
@@ -105,7 +105,7 @@ enum CallRule {
           "grpc.health.v1.Health/List",
           "grpc.health.v1.Health/Watch" ->
           ANYBODY;
-      // The API is public, so what it looks like is no secret.
+      // The API schema is public.
       case "grpc.reflection.v1.ServerReflection/ServerReflectionInfo",
           "grpc.reflection.v1alpha.ServerReflection/ServerReflectionInfo" ->
           ANYBODY;

@@ -14,11 +14,11 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 
-/// Starts the handlers of calls, with their [Caller].
+/// Starts call handlers with their [Caller] attached.
 ///
-/// A client may have got its token from another member, and use it here before this member has
-/// applied the login. The handler then starts when everything is applied that was committed when
-/// the call arrived. Safe for any event loop.
+/// A client can present a token issued by another member before this member has applied the entry
+/// that created it. In that case the handler starts only after everything committed before the call
+/// has been applied. Can be called from any event loop.
 public final class CallStart implements CallChecks.Start {
   private final AccessControl access;
   private final LinearizableReads.Gate gate;
@@ -48,7 +48,7 @@ public final class CallStart implements CallChecks.Start {
     LateListener<Q> late = new LateListener<>();
     Context context = Context.current();
     CallAccount account = CallAccount.current();
-    account.retain(); // the headers stay in memory even if the call is cancelled
+    account.retain(); // the headers stay in memory even if the call is canceled
     gate.whenReady(
         loops.current(),
         Need.EFFECT,
@@ -70,8 +70,8 @@ public final class CallStart implements CallChecks.Start {
     return late;
   }
 
-  /// Passes the events of a call on once its handler has started. Those that come before wait.
-  /// Messages may be among them, because the handler already requests some while it starts.
+  /// Buffers listener events until the handler has started, then replays them. These can include
+  /// messages, because the handler requests some during startup.
   private static final class LateListener<Q> extends ServerCall.Listener<Q> {
     private final List<Consumer<ServerCall.Listener<Q>>> early = new ArrayList<>();
     private Optional<ServerCall.Listener<Q>> handler = Optional.empty();

@@ -47,12 +47,12 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe.
 public final class CallTraces implements ServerInterceptor, AutoCloseable {
-  /// How long a member that stops waits for the collector to take the last spans.
+  /// How long shutdown waits for pending spans to be exported.
   private static final long LAST_SPANS_SECONDS = 1;
 
   private static final double MILLION = 1_000_000;
 
-  /// The codes of calls that have failed through no fault of the client.
+  /// Status codes that indicate a server-side error.
   private static final Set<Status.Code> FAULTS =
       Set.of(
           Status.Code.UNKNOWN,
@@ -68,7 +68,7 @@ public final class CallTraces implements ServerInterceptor, AutoCloseable {
               ? null
               : headers.get(Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER));
 
-  /// Is set in the context of calls that are traced.
+  /// Present only in the context of sampled calls.
   private static final Context.Key<Spans> CURRENT = Context.key("kvorum-spans");
 
   private final ManagedChannel channel;
@@ -81,7 +81,7 @@ public final class CallTraces implements ServerInterceptor, AutoCloseable {
     this.tracer = provider.get("io.kvorum.server");
   }
 
-  /// Starts to send spans to a collector, which need not run yet.
+  /// Starts exporting to a collector, which does not have to be reachable yet.
   @SuppressWarnings("deprecation") // the exporter's own channel rejects names with underscores
   public static CallTraces to(TraceCollector collector) {
     ResourceBuilder member =
@@ -94,7 +94,7 @@ public final class CallTraces implements ServerInterceptor, AutoCloseable {
     OtlpGrpcSpanExporter exporter =
         OtlpGrpcSpanExporter.builder()
             .setChannel(channel)
-            .setMeterProvider(MeterProvider.noop()) // not that of the program around the member
+            .setMeterProvider(MeterProvider.noop()) // not the embedding application's provider
             .build();
     return new CallTraces(
         channel,
@@ -107,11 +107,10 @@ public final class CallTraces implements ServerInterceptor, AutoCloseable {
             .build());
   }
 
-  /// The spans of one call: its own, and those of requests that are not answered yet, in the order
-  /// in which they came.
+  /// The span of a call and the spans of its in-flight requests, in arrival order.
   private record Spans(Span call, Queue<Span> requests) {
-    /// The span of the request that is served. Only keep-alives can be open at the same time, and
-    /// they are answered in order.
+    /// Returns the span of the request being served. Only keep-alives can be in flight
+    /// concurrently, and they complete in order.
     Span current() {
       Span first = requests.peek();
       return first == null ? call : first;
@@ -120,7 +119,7 @@ public final class CallTraces implements ServerInterceptor, AutoCloseable {
     void answered(Object answer) {
       switch (answer) {
         case LeaseGrantResponse granted -> {
-          current().setAttribute("id", granted.getID()); // the member may have chosen it
+          current().setAttribute("id", granted.getID()); // the ID may be server-assigned
         }
         case LeaseKeepAliveResponse response -> {
           Span oldest = requests.poll();
@@ -132,7 +131,7 @@ public final class CallTraces implements ServerInterceptor, AutoCloseable {
       }
     }
 
-    /// Ends all spans. A second end has no effect.
+    /// Ends all spans. Idempotent.
     void end(Status status) {
       requests.forEach(Span::end);
       call.setAttribute("rpc.response.status_code", status.getCode().name());
@@ -177,7 +176,7 @@ public final class CallTraces implements ServerInterceptor, AutoCloseable {
               .ifPresent(
                   begun -> {
                     if (request instanceof WatchRequest) {
-                      begun.end(); // a watcher may live for months, and nobody would see its span
+                      begun.end(); // a watcher can live for months, and open spans are not exported
                     } else {
                       spans.requests().add(begun);
                     }
@@ -218,7 +217,7 @@ public final class CallTraces implements ServerInterceptor, AutoCloseable {
     return tracer.spanBuilder(name).setParent(io.opentelemetry.context.Context.root().with(call));
   }
 
-  /// Wraps `commands`, so that traces show how long requests wait for the log.
+  /// Decorates `commands` with span events that show the time spent in Raft.
   public Writes.Commands around(Writes.Commands commands) {
     return (requester, command, loop, callback) -> {
       @Nullable Spans spans = CURRENT.get();
@@ -243,7 +242,7 @@ public final class CallTraces implements ServerInterceptor, AutoCloseable {
     };
   }
 
-  /// Sends the spans that have ended, and stops.
+  /// Flushes finished spans and shuts down the exporter.
   @Override
   public void close() {
     provider.shutdown().join(LAST_SPANS_SECONDS, TimeUnit.SECONDS);

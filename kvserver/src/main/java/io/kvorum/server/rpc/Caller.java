@@ -11,25 +11,24 @@ import io.kvorum.server.net.ClientPort;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/// What the client that made a call has said about itself (spec/api.md §5.1). [AccessControl] finds
-/// out which user that is.
+/// The credentials that a client presented with a call (spec/api.md §5.1). [AccessControl] resolves
+/// them to a user.
 ///
-/// [CallChecks] puts the caller into the gRPC context of the call. All callbacks of unary and
-/// streaming calls run in this context. [ConfirmedReads] and the read threads take it over, so the
-/// caller is still known when a command is proposed or a read runs.
+/// [CallChecks] stores them in the call's gRPC context, in which all unary and streaming callbacks
+/// run. [ConfirmedReads] and the read pools propagate that context, so the credentials are still
+/// available when a command is proposed or a read executes.
 ///
-/// @param token the token that the client received when it logged in
-/// @param commonName the name in the certificate of the connection, if certificates identify users
-///   and there is no token
-/// @param proof which user the client has shown to be, if that is remembered
+/// @param token the token returned by `Authenticate`
+/// @param commonName the common name of the client certificate, if certificate authentication is
+///   enabled and there is no token
+/// @param proof the cached result of an earlier authentication, if any
 public record Caller(
     Optional<String> token, Optional<String> commonName, Optional<UserProof> proof) {
   private static final Metadata.Key<String> TOKEN = key("token");
   private static final Metadata.Key<String> AUTHORIZATION = key("authorization");
   private static final String SCHEME = "Bearer ";
 
-  /// Is set if a gateway passes on the call of somebody else. The certificate is the gateway's
-  /// then.
+  /// Present if a gateway is proxying the call, in which case the certificate is the gateway's.
   private static final Metadata.Key<String> GATEWAY = key("grpcgateway-accept");
 
   private static final Caller UNKNOWN = new Caller(Optional.empty(), Optional.empty());
@@ -40,12 +39,12 @@ public record Caller(
     this(token, commonName, Optional.empty());
   }
 
-  /// Returns the caller of the call for which the current thread works.
+  /// Returns the credentials in the current gRPC context.
   public static Caller ofCurrentCall() {
     return CURRENT.get();
   }
 
-  /// Returns the caller of a call that begins.
+  /// Extracts the credentials of a new call.
   static Caller of(Metadata headers, Attributes connection) {
     String token = first(headers, TOKEN);
     String credential = token == null ? first(headers, AUTHORIZATION) : token;
@@ -67,7 +66,7 @@ public record Caller(
     return values == null ? null : values.iterator().next();
   }
 
-  /// Starts a call whose handler can ask for its caller with [#ofCurrentCall()].
+  /// Starts a call with these credentials available through [#ofCurrentCall()].
   <Q, A> ServerCall.Listener<Q> start(
       ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> handler) {
     return token.isEmpty() && commonName.isEmpty()
@@ -76,17 +75,17 @@ public record Caller(
             Context.current().withValue(CURRENT, this), call, headers, handler);
   }
 
-  /// Returns this caller, who need not show again who he is.
+  /// Returns a copy that does not need to be authenticated again.
   Caller remembering(UserProof shown) {
     return new Caller(token, commonName, Optional.of(shown));
   }
 
-  /// Returns the context of the current call, with this caller.
+  /// Returns the current gRPC context with these credentials set.
   Context context() {
     return Context.current().withValue(CURRENT, this);
   }
 
-  /// Leaves out the token, because it is a secret and must not appear in log messages.
+  /// Omits the token, which is a secret and must not be logged.
   @Override
   public String toString() {
     return token.isPresent() ? "a caller with a token" : "a caller without a token";

@@ -15,8 +15,8 @@ import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
 
-/// Wraps each service of the client API. A call first passes [CallCounting], then [CallChecks],
-/// then [RequestDecoding], which enforces the size limit and the [CallRule] of the method.
+/// Installs the interceptor chain on each client API service: [CallCounting], then [CallChecks],
+/// then [RequestDecoding], which enforces the size limit and the method's [CallRule].
 public final class ClientServices {
   private final AccessControl access;
   private final RequestDecoding decoding;
@@ -24,7 +24,7 @@ public final class ClientServices {
   private final CallMeters meters;
   private final LongSupplier nanoClock;
 
-  /// @param inflaters decompresses requests
+  /// @param inflaters the executor for request decompression
   public ClientServices(
       RequestSizes sizes,
       MemberStanding standing,
@@ -40,21 +40,20 @@ public final class ClientServices {
     this.nanoClock = nanoClock;
   }
 
-  /// Binds the given services and no others, so that reflection lists exactly what this server
-  /// offers. gRPC answers calls to the other services of etcd's API with `UNIMPLEMENTED`.
+  /// Binds only the given services, so that reflection lists exactly what this server implements.
+  /// Calls to any other etcd service fail with `UNIMPLEMENTED`.
   public List<ServerServiceDefinition> bind(List<BindableService> served) {
     return served.stream().map(this::bind).toList();
   }
 
-  /// Makes a service that the transport adds, such as reflection, decode its requests within the
-  /// same limits as the others.
+  /// Applies the same decoding limits to a service added by the transport, such as reflection.
   public ServerServiceDefinition decoding(ServerServiceDefinition service) {
     return decoding.under(service);
   }
 
-  /// Returns an interceptor for all services of a port, including those that the transport adds. It
-  /// refuses methods without a [CallRule] if access control is on. On a learner it refuses health
-  /// checks, as etcd does, so clients that check the health choose another member.
+  /// Returns an interceptor for every service on a port, including those added by the transport.
+  /// With auth enabled, it rejects methods that have no [CallRule]. On a learner it also rejects
+  /// health checks, as etcd does, so that health-checking clients pick another member.
   public ServerInterceptor portGate() {
     return new ServerInterceptor() {
       @Override
@@ -72,8 +71,8 @@ public final class ClientServices {
     };
   }
 
-  /// Returns what makes calls resettable. It must be registered with the transport that serves
-  /// them.
+  /// Returns the tracer factory that makes calls resettable. It must be registered with the
+  /// transport.
   public static ServerStreamTracer.Factory resets() {
     return new CallResets();
   }

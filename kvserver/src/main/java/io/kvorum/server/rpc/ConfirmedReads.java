@@ -9,8 +9,7 @@ import io.kvorum.server.admission.CallAccount;
 import io.kvorum.server.net.EventLoops;
 import java.util.function.Consumer;
 
-/// Waits until a read is linearizable, then runs it on the event loop and in the context of its
-/// call.
+/// Waits for a read index, then runs the read on the call's event loop and in its gRPC context.
 public final class ConfirmedReads {
   private final LinearizableReads.Gate gate;
   private final MemberStanding standing;
@@ -22,8 +21,8 @@ public final class ConfirmedReads {
     this.loops = loops;
   }
 
-  /// Runs `read` once this member has applied all entries that were committed before this method
-  /// was called. If that fails, the call ends with the error.
+  /// Runs `read` once this member has applied every entry committed before this method was called.
+  /// If the wait fails, the call is closed with the error.
   public void whenConfirmed(Reply<?> reply, Runnable read) {
     whenConfirmed(
         () -> {

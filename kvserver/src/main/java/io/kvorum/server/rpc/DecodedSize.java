@@ -9,16 +9,16 @@ import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.Deque;
 
-/// Estimates the heap that the objects of a protobuf message will take, without creating them. Two
-/// bytes on the wire can become an object of a hundred, so the encoded size is no bound.
+/// Estimates the heap footprint of a protobuf message without parsing it into objects. Two bytes on
+/// the wire can expand to a 100-byte object, so the encoded size is not an upper bound.
 final class DecodedSize {
-  /// The largest message object of the API, and its place in a list.
+  /// The API's largest message object, plus its list slot.
   private static final int MESSAGE_BYTES = 112;
 
-  /// A slice of the encoded message, or the header of a string.
+  /// A slice of the encoded message, or a string's object header.
   private static final int VALUE_BYTES = 48;
 
-  /// One element of a packed list of numbers, which may take a single byte on the wire.
+  /// One element of a packed numeric field, which can be a single byte on the wire.
   private static final int NUMBER_BYTES = 8;
 
   private record Parent(Descriptor type, int limit) {}
@@ -26,10 +26,10 @@ final class DecodedSize {
   private final Descriptor root;
   private final int maxDepth;
 
-  /// Whether the type has only single numbers and byte strings, like most requests.
+  /// Whether the type has only singular numeric and bytes fields, as most requests do.
   private final boolean isFlat;
 
-  /// @param maxDepth the nesting at which the parser gives up
+  /// @param maxDepth the parser's recursion limit
   DecodedSize(Descriptor root, int maxDepth) {
     this.root = root;
     this.maxDepth = maxDepth;
@@ -42,9 +42,9 @@ final class DecodedSize {
                         || field.getType() == FieldDescriptor.Type.STRING);
   }
 
-  /// Returns the estimate, without the bytes of `encoded` itself.
+  /// Returns the estimate, excluding `encoded` itself.
   ///
-  /// @throws IOException if the message is found to be malformed
+  /// @throws IOException if the scan detects a malformed message
   long of(ByteString encoded) throws IOException {
     return isFlat ? MESSAGE_BYTES + 2 * VALUE_BYTES : scan(encoded);
   }

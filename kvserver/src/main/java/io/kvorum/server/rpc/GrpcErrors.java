@@ -14,10 +14,9 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/// Maps each failure to the gRPC status that the client receives (spec/api.md §4). Clients
-/// recognise errors by their exact text, so the texts equal etcd's byte for byte. Some errors have
-/// a code in etcd's table, but etcd sends them as `UNKNOWN`; this server sends the code of the
-/// table.
+/// Maps failures to gRPC statuses (spec/api.md §4). Clients match errors by message, so the
+/// messages are byte-for-byte identical to etcd's. etcd sends some errors as `UNKNOWN` even though
+/// its error table assigns them a code; this server sends the code from the table.
 public final class GrpcErrors {
   static final Status NO_SPACE =
       Status.RESOURCE_EXHAUSTED.withDescription("etcdserver: mvcc: database space exceeded");
@@ -34,7 +33,7 @@ public final class GrpcErrors {
   public static final Status NO_CLUSTER_VERSION =
       refused("etcdserver: cluster version not found during downgrade");
 
-  /// The answer to a request to downgrade the cluster. etcd would begin to do so.
+  /// Rejects a cluster downgrade, which etcd would start.
   public static final Status NO_DOWNGRADE =
       refused(
           "kvorum: a cluster cannot be downgraded; start a new one with the older version, and copy"
@@ -66,10 +65,10 @@ public final class GrpcErrors {
           "kvorum: too many leases; revoke some, or give the members a larger heap");
   public static final Status TOO_MANY_SNAPSHOTS =
       Status.RESOURCE_EXHAUSTED.withDescription(
-          "kvorum: this member already sends as many snapshots as it may; try again later");
+          "kvorum: too many concurrent snapshots; try again later");
   public static final Status SNAPSHOT_NOT_READ =
       Status.RESOURCE_EXHAUSTED.withDescription(
-          "kvorum: the client has read nothing of the snapshot for a minute");
+          "kvorum: the client stopped reading the snapshot for a minute");
   private static final Status LEADER_CHANGED =
       Status.UNAVAILABLE.withDescription("etcdserver: leader changed");
   private static final Status TIMED_OUT =
@@ -77,7 +76,7 @@ public final class GrpcErrors {
   public static final Status STOPPED =
       Status.UNAVAILABLE.withDescription("etcdserver: server stopped");
 
-  // Of the services Lock and Election, which have no codes of their own (spec/api.md §3.8).
+  // Lock and Election errors, which have no specific status codes (spec/api.md §3.8).
 
   public static final Status LOCK_EXPIRED =
       Status.UNKNOWN.withDescription("mutex: session is expired");
@@ -89,7 +88,7 @@ public final class GrpcErrors {
 
   private GrpcErrors() {}
 
-  /// The status for a watch response that is larger than a gRPC message can be.
+  /// Returns the status for a watch response that exceeds the maximum gRPC message size.
   public static Status responseTooLarge(long bytes) {
     return Status.RESOURCE_EXHAUSTED.withDescription(
         "grpc: trying to send message larger than max (%d vs. %d)"
@@ -112,7 +111,7 @@ public final class GrpcErrors {
     };
   }
 
-  /// The status for a command that the state machine has rejected.
+  /// Returns the status for a command rejected by the state machine.
   public static Status statusOf(Rejection rejection) {
     return switch (rejection) {
       case Rejection.Compacted compacted -> COMPACTED;
@@ -133,10 +132,9 @@ public final class GrpcErrors {
     };
   }
 
-  /// The status for a request that its caller may not make, or for a refused change of users and
-  /// roles. Returns the status that ends a call which was accepted earlier, if `failure` only means
-  /// that the client must authenticate again. It has the same message and the code `UNAVAILABLE`,
-  /// after which etcd's clients fetch a new token and resume.
+  /// Returns the status with which to close an already accepted call, if `failure` only requires
+  /// the client to reauthenticate. It keeps the message but uses the code `UNAVAILABLE`, which
+  /// makes etcd clients fetch a new token and resume.
   public static Optional<Status> reauthenticationStatus(Status failure) {
     return Stream.of(AuthRefusal.USER_EMPTY, AuthRefusal.INVALID_TOKEN, AuthRefusal.OLD_REVISION)
         .map(refusal -> statusOf(refusal).getDescription())
@@ -167,13 +165,13 @@ public final class GrpcErrors {
       case NOT_ENABLED -> refused("etcdserver: authentication is not enabled");
       case LOGIN_FAILED ->
           invalid("etcdserver: authentication failed, invalid user ID or password");
-      case NO_PASSWORD -> // without a code in etcd, too
+      case NO_PASSWORD -> // etcd has no code for this error either
           Status.UNKNOWN.withDescription(
               "auth: authentication failed, password was given for no password user");
     };
   }
 
-  /// The status for a refused membership change.
+  /// Returns the status for a rejected membership change.
   public static Status statusOf(MembershipRefusal refusal) {
     return switch (refusal) {
       case BAD_URLS -> invalid("etcdserver: given member URLs are invalid");
@@ -184,21 +182,22 @@ public final class GrpcErrors {
       case NOT_A_LEARNER -> refused("etcdserver: can only promote a learner member");
       case LEARNER_NOT_READY ->
           refused("etcdserver: can only promote a learner member which is in sync with leader");
-      case NOT_ENOUGH_STARTED -> // here UNKNOWN is sent, as etcd does
+      case NOT_ENOUGH_STARTED -> // UNKNOWN, as in etcd
           Status.UNKNOWN.withDescription(
               "etcdserver: re-configuration failed due to not enough started members");
       case UNHEALTHY -> Status.UNAVAILABLE.withDescription("etcdserver: unhealthy cluster");
     };
   }
 
-  /// Writes a status as Go's gRPC library does. Watches have no other way to tell it.
+  /// Formats a status the way grpc-go does, for watch responses, which can only carry it as a
+  /// string.
   public static String inGo(Status status) {
     return "rpc error: code = %s desc = %s"
         .formatted(CallCounting.goName(status.getCode()), status.getDescription());
   }
 
-  /// The status for a proposal that has no result. If no leader was known during the whole request
-  /// timeout, the client receives a context error, as from etcd.
+  /// Returns the status for a failed proposal. If there was no leader for the entire request
+  /// timeout, the client gets a context error, as it would from etcd.
   public static Status statusOf(ProposalFailure failure) {
     return switch (failure) {
       case ProposalFailure.NoLeader noLeader ->
@@ -220,7 +219,7 @@ public final class GrpcErrors {
     };
   }
 
-  /// The status for a linearizable read that could not be confirmed.
+  /// Returns the status for a failed linearizable read.
   public static Status statusOf(ReadFailure failure) {
     return switch (failure) {
       case TIMED_OUT -> TIMED_OUT;
@@ -241,7 +240,7 @@ public final class GrpcErrors {
     };
   }
 
-  /// The status for a read at a compacted or future revision.
+  /// Returns the status for a read at a compacted or future revision.
   public static Status statusOf(RevisionRefused refused) {
     return switch (refused.kind()) {
       case COMPACTED -> COMPACTED;
@@ -249,20 +248,21 @@ public final class GrpcErrors {
     };
   }
 
-  /// The status for a backup that cannot be made or sent.
+  /// Returns the status for a backup that could not be created or sent.
   public static Status noSnapshot(IOException cause) {
     return Status.INTERNAL.withDescription("kvorum: no snapshot: " + cause.getMessage());
   }
 
-  /// The status for an answer that needs more memory than the whole read budget. etcd has no such
-  /// limit.
+  /// Returns the status for a response that needs more memory than the entire read budget. etcd has
+  /// no such limit.
   public static Status beyondBudget(long answerBytes, long budgetBytes) {
     return Status.RESOURCE_EXHAUSTED.withDescription(
         "kvorum: answer of %d bytes exceeds the read budget of %d bytes; use limit or RangeStream"
             .formatted(answerBytes, budgetBytes));
   }
 
-  /// The status for an answer to a range or transaction that is larger than a gRPC message can be.
+  /// Returns the status for a range or transaction response that exceeds the maximum gRPC message
+  /// size.
   public static Status answerTooLarge(long answerBytes) {
     return Status.RESOURCE_EXHAUSTED.withDescription(
         "trying to send message larger than max (%d vs. %d)"

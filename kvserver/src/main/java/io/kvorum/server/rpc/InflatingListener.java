@@ -11,11 +11,11 @@ import java.util.Queue;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 
-/// Inflates the compressed requests of a call on a pool, one at a time. Later messages and the end
-/// of the input wait, so the next listener sees them in order. Only requested messages arrive here,
-/// which bounds how many can wait.
+/// Decompresses a call's requests on a thread pool, one at a time. Subsequent messages and the
+/// half-close are queued, so the delegate sees them in order. The queue is bounded because gRPC
+/// only delivers requested messages.
 ///
-/// Owned by the event loop of the call.
+/// Confined to the call's event loop.
 final class InflatingListener<Q> extends SimpleForwardingServerCallListener<Decoded<Q>> {
   private final Executor threads;
   private final EventLoops loops;
@@ -67,8 +67,8 @@ final class InflatingListener<Q> extends SimpleForwardingServerCallListener<Deco
         });
   }
 
-  /// The handler may request another message, which gRPC then delivers at once. So an event stays
-  /// in the queue while it is handled, and the new one lines up behind it.
+  /// The handler may request another message, which gRPC delivers reentrantly. An event therefore
+  /// stays in the queue while it is handled, so that the new one is queued behind it.
   private void deliver(Decoded<Q> message) {
     if (hasEnded) {
       return;

@@ -11,14 +11,13 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
 
-/// The open streams whose clients require a leader (metadata `hasleader`, on watches, keep-alives
-/// and observed elections). If this member knows no leader for three election timeouts in a row, it
-/// ends these streams with `no leader`, so that the clients switch to another member (spec/api.md
-/// §8 case 68).
+/// Tracks open streams that require a leader (`hasleader` metadata on watches, keep-alives and
+/// election observers). After three consecutive election timeouts without a leader, it closes them
+/// with `no leader` so that clients fail over to another member (spec/api.md §8 case 68).
 ///
-/// Each stream is owned by its event loop. One timer calls [#electionTimeoutElapsed].
+/// Each stream is confined to its event loop. A single timer calls [#electionTimeoutElapsed].
 public final class LeaderRequiredStreams {
-  /// etcd waits for the same number of timeouts.
+  /// Same as etcd.
   private static final int TIMEOUTS_WITHOUT_LEADER = 3;
 
   private final BooleanSupplier leaderKnown;
@@ -41,7 +40,7 @@ public final class LeaderRequiredStreams {
     return stream;
   }
 
-  /// One thread must call this method once per election timeout.
+  /// Must be called once per election timeout, from a single thread.
   public void electionTimeoutElapsed() {
     timeoutsWithoutLeader = leaderKnown.getAsBoolean() ? 0 : timeoutsWithoutLeader + 1;
     if (timeoutsWithoutLeader >= TIMEOUTS_WITHOUT_LEADER) {

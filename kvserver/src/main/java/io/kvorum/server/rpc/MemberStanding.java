@@ -1,10 +1,10 @@
 package io.kvorum.server.rpc;
 
-/// Tells whether this member knows a leader and whether it is a learner. Which calls it may serve
-/// depends on both. Safe for any thread.
+/// The member state that determines which calls it can serve: whether it has a leader and whether
+/// it is a learner. Thread-safe.
 public interface MemberStanding {
   boolean knowsLeader();
 
-  /// Whether this member is a learner, which receives the log but has no vote.
+  /// Returns whether this member is a learner, which replicates the log but does not vote.
   boolean isLearner();
 }

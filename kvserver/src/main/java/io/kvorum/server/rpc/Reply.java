@@ -11,11 +11,11 @@ import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 
-/// Answers one unary call, once, with a message or with an error. If the client has cancelled the
-/// call, nothing is sent. One thread may use it at a time: the event loop of the call, or the pool
-/// thread that reads for the call.
+/// Completes a unary call exactly once, with a message or an error. Nothing is sent if the client
+/// has canceled the call. Not thread-safe: used by either the call's event loop or the pool thread
+/// that runs its read.
 public final class Reply<A> {
-  /// Whether the call has ended, and which action waits for its end.
+  /// Whether the call has closed, or the listener waiting for it to close.
   private sealed interface End {
     record NotYet() implements End {}
 
@@ -45,8 +45,8 @@ public final class Reply<A> {
     this.body = CallResets.streamOfCurrentCall();
   }
 
-  /// Creates the reply to a call. The handler must do this before it returns, because gRPC does not
-  /// accept listeners for the end of the call later.
+  /// Creates the reply for a call. Must be called before the handler returns, because gRPC does not
+  /// accept cancel or close handlers after that.
   public static <A> Reply<A> to(StreamObserver<A> observer) {
     Invariant.check(observer instanceof ServerCallStreamObserver<A>, "a server call is expected");
     Reply<A> reply = new Reply<>((ServerCallStreamObserver<A>) observer);
@@ -62,10 +62,10 @@ public final class Reply<A> {
     }
   }
 
-  /// Sends an answer while it is being made, as fast as the client reads it.
+  /// Streams a response as it is built, subject to flow control.
   ///
-  /// @param announcement tells gRPC the length of the answer, but contains none of its bytes
-  /// @param bytes writes the answer directly to the HTTP/2 stream. It may throw if the call ends
+  /// @param announcement an empty placeholder that gives gRPC the length of the response
+  /// @param bytes writes the response directly to the HTTP/2 stream; may throw if the call closes
   public void sendWhileMade(A announcement, Consumer<CallStream> bytes) {
     if (!call.isCancelled()) {
       call.onNext(announcement);
@@ -80,26 +80,26 @@ public final class Reply<A> {
     }
   }
 
-  /// Records that the request has taken effect. If its answer fails later, the client receives an
-  /// error that says so, with a code that no client mistakes for a refused request.
+  /// Marks the request as applied. Any later error says so, and uses a status code that clients
+  /// cannot mistake for a rejection.
   public void tookEffect() {
     effect = Effect.DONE;
   }
 
   private static Status withEffect(Status status) {
     return Status.UNAVAILABLE.withDescription(
-        "kvorum: the request took effect, but has no answer: " + status.getDescription());
+        "kvorum: the request took effect, but its response failed: " + status.getDescription());
   }
 
   public boolean isCancelled() {
     return call.isCancelled();
   }
 
-  /// Runs `action` once the answer has been sent or the call has ended otherwise, and immediately
-  /// if that has already happened. Each call accepts one action.
+  /// Runs `action` when the call completes or is canceled, or immediately if it already has. At
+  /// most one action can be registered.
   public void whenEnded(Runnable action) {
     if (!end.compareAndSet(NOT_YET, new End.Awaited(action))) {
-      Invariant.check(end.get() instanceof End.Reached, "the end of the call is awaited already");
+      Invariant.check(end.get() instanceof End.Reached, "a close listener is already set");
       action.run();
     }
   }
@@ -110,11 +110,10 @@ public final class Reply<A> {
     }
   }
 
-  /// Resets the stream of the call. This works even if the answer is queued because the client does
-  /// not read it.
+  /// Resets the call's HTTP/2 stream, even if the response is blocked by flow control.
   public void reset() {
     resettable.ifPresent(CallResets::reset);
-    if (body.isPresent()) { // gRPC alone would keep the answer while the socket is full
+    if (body.isPresent()) { // gRPC would retain the response while the socket is unwritable
       body.get().after(Duration.ZERO, body.get()::reset);
     }
   }

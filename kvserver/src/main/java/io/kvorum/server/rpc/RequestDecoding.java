@@ -22,22 +22,23 @@ import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 
-/// Makes a service decode its requests with [RequestMarshaller]. If a message is too large, too
-/// deeply nested or malformed, the client receives etcd's status instead of a stream reset, and the
-/// handler does not see the message.
+/// Wraps a service so that its requests are decoded by [RequestMarshaller]. An oversized, too
+/// deeply nested or malformed message never reaches the handler, and the client gets etcd's status
+/// instead of a stream reset.
 ///
-/// This is also where a call is admitted: it is attributed to its user, rejected if that client is
-/// over its share of the memory, and given a [UnaryDeadline].
+/// Also performs admission control: a call is attributed to its user, rejected if that client
+/// exceeds its memory share, and given a [UnaryDeadline].
 ///
-/// It also enforces the [CallRule] of each method: the handler does not see a message that the
-/// caller may not send, and the caller does not see an answer that he may not have.
+/// Each method's [CallRule] is enforced in both directions: unauthorized requests do not reach the
+/// handler, and unauthorized responses do not reach the client.
 ///
-/// The transport must allow larger messages than this class. Otherwise the transport refuses a
-/// message first, and the client sees a different error.
+/// The transport's message size limit must be higher than this class's. Otherwise the transport
+/// rejects the message first, with a different error.
 final class RequestDecoding {
   private static final String KEEP_ALIVE = LeaseGrpc.getLeaseKeepAliveMethod().getFullMethodName();
 
-  /// gRPC's reflection service keeps a request, uncharged, for as long as its client does not read.
+  /// gRPC's reflection service retains a request, outside any budget, until the client reads the
+  /// response.
   private static final int MAX_REFLECTION_REQUEST_BYTES = 2 << 10;
 
   private final int maxRequestBytes;
@@ -45,7 +46,7 @@ final class RequestDecoding {
   private final Executor inflaters;
   private final EventLoops loops;
 
-  /// @param inflaters decompresses requests
+  /// @param inflaters the executor for request decompression
   RequestDecoding(int maxRequestBytes, AccessControl access, Executor inflaters, EventLoops loops) {
     this.inflaters = inflaters;
     this.loops = loops;
@@ -79,8 +80,8 @@ final class RequestDecoding {
             new InflatingListener<>(calls.startCall(call, headers), inflaters, loops));
   }
 
-  /// Creates the marshaller for the requests of a generated method. The compiler cannot know that
-  /// these are always protobuf messages.
+  /// Creates the request marshaller for a generated method. The casts are safe because its requests
+  /// are always protobuf messages.
   @SuppressWarnings("unchecked")
   private <Q> MethodDescriptor.Marshaller<Decoded<Q>> marshaller(MethodDescriptor<Q, ?> method) {
     var generated = (MethodDescriptor.PrototypeMarshaller<Q>) method.getRequestMarshaller();
@@ -93,17 +94,18 @@ final class RequestDecoding {
         (MethodDescriptor.Marshaller<?>) new RequestMarshaller(prototype, maxBytes);
   }
 
-  /// Whether calls of a method are admitted even if their client is over its share.
+  /// Returns whether calls to a method are admitted even if the client exceeds its share.
   private static boolean isForLiveness(MethodDescriptor<?, ?> method) {
     return method.getFullMethodName().equals(KEEP_ALIVE)
         || ClusterGrpc.SERVICE_NAME.equals(method.getServiceName())
         || HealthGrpc.SERVICE_NAME.equals(method.getServiceName());
   }
 
-  /// Passes only decoded and allowed messages to a handler, and only allowed answers back.
+  /// Passes only decoded, authorized requests to a handler, and only authorized responses to the
+  /// client.
   ///
-  /// @param arrival what a message needs when it arrives
-  /// @param answer what an answer needs when it leaves
+  /// @param arrival the access required for each request
+  /// @param answer the access required for each response
   private record DecodedCalls<Q, A>(
       MethodDescriptor<Q, A> method,
       ServerCallHandler<Q, A> handler,
@@ -130,8 +132,8 @@ final class RequestDecoding {
       return listener;
     }
 
-    /// Returns what tells at any time why the caller of the current call is refused. His token may
-    /// expire while he receives a backup.
+    /// Returns a reusable authorization check for the current call. The client's token is allowed
+    /// to expire during a server stream, such as a backup.
     private Supplier<Optional<Status>> judge(RequiredAccess required) {
       if (required.equals(RequiredAccess.NOTHING)) {
         return Optional::empty;
@@ -143,9 +145,8 @@ final class RequestDecoding {
     }
   }
 
-  /// Ends the call at the first message that could not be decoded, or that the caller may not send.
-  /// The handler then sees a cancelled call, as if the client had cancelled it. The same happens if
-  /// the caller was refused an answer.
+  /// Closes the call on the first undecodable or unauthorized request, or unauthorized response.
+  /// The handler sees this as a client cancellation.
   private static final class DecodedListener<Q, A> extends ServerCall.Listener<Decoded<Q>> {
     private final RevocableCall<Q, A> call;
     private final ServerCall.Listener<Q> handler;
@@ -165,7 +166,7 @@ final class RequestDecoding {
       this.account = account;
     }
 
-    /// Fails the call if its requests do not fit the budget or do not arrive in time.
+    /// Fails the call if its requests exceed the budget or time out.
     void guard(CallStream stream) {
       Context context = Context.current();
       if (hasOneRequest()) {
@@ -200,7 +201,7 @@ final class RequestDecoding {
             handler.onMessage(request);
           }
           if (!hasOneRequest()) {
-            account.charge(-chargedBytes); // the handler charges for what it keeps
+            account.charge(-chargedBytes); // the handler charges for whatever it retains
           }
         }
         case Decoded.Unreadable<Q>(var status) -> refuse(status);

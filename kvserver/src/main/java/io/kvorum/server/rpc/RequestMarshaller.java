@@ -21,20 +21,19 @@ import java.io.InputStream;
 import java.util.Arrays;
 import java.util.function.Supplier;
 
-/// Decodes request messages and enforces the limits on their size and nesting. The error texts are
-/// those of etcd's gRPC library.
+/// Decodes requests and enforces size and nesting limits. Error messages match grpc-go's.
 ///
-/// The bytes of a message are copied once, out of the transport's buffers. The keys and values of
-/// the decoded message are slices of that copy, and unknown fields are dropped. Both the copy and
-/// the objects ([DecodedSize]) are charged to the call before they are allocated.
+/// A message is copied out of the transport's buffers once. Its keys and values alias that copy,
+/// and unknown fields are discarded. Both the copy and the decoded objects ([DecodedSize]) are
+/// charged to the call before they are allocated.
 final class RequestMarshaller implements MethodDescriptor.Marshaller<Decoded<Message>> {
-  /// How deeply the protobuf messages of the deepest accepted transaction are nested: two levels
-  /// for each transaction (the transaction and the operation around it), and two for the innermost
-  /// operations. The parser refuses deeper messages, because it recurses.
+  /// The protobuf nesting depth of the deepest valid transaction: two levels per transaction
+  /// (itself and the enclosing operation), plus two for the innermost operations. The parser is
+  /// recursive and rejects anything deeper.
   static final int MAX_MESSAGE_LEVELS = 2 * RequestChecks.MAX_TXN_LEVELS + 2;
 
-  /// A call that was admitted can always send a message this small. Otherwise a client that is over
-  /// its share would lose its keep-alives and watches along with the requests that caused it.
+  /// Messages up to this size are always accepted on an admitted call. Otherwise a client that
+  /// exceeds its share would also lose its keep-alives and watches.
   private static final int SMALL_BYTES = 1 << 10;
 
   private static final int ALLOWANCE_BYTES = 384;
@@ -72,7 +71,7 @@ final class RequestMarshaller implements MethodDescriptor.Marshaller<Decoded<Mes
                 }));
   }
 
-  /// @param chargedBytes what the call has been charged for `bytes`
+  /// @param chargedBytes the amount already charged for `bytes`
   private Decoded<Message> decode(ByteString bytes, long chargedBytes, CallAccount account)
       throws IOException, StatusException {
     long objectBytes = size.of(bytes);
@@ -83,7 +82,7 @@ final class RequestMarshaller implements MethodDescriptor.Marshaller<Decoded<Mes
     return new Decoded.Message<>(parse(bytes), chargedBytes + beyondAllowance(objectBytes));
   }
 
-  /// The charge for a call already covers one small message.
+  /// The base charge for a call already covers one small message.
   private static long beyondAllowance(long bytes) {
     return Math.max(0, bytes - ALLOWANCE_BYTES);
   }
@@ -118,7 +117,7 @@ final class RequestMarshaller implements MethodDescriptor.Marshaller<Decoded<Mes
         UnsafeByteOperations.unsafeWrap(bytes, 0, read), beyondAllowance(length), account);
   }
 
-  /// Reads a stream of unknown length. The buffer is charged as it grows.
+  /// Reads a stream of unknown length, charging for the buffer as it grows.
   private ByteString readAll(InputStream stream, CallAccount account)
       throws IOException, StatusException {
     byte[] bytes = {};
@@ -166,7 +165,7 @@ final class RequestMarshaller implements MethodDescriptor.Marshaller<Decoded<Mes
     return Status.INTERNAL.withDescription("grpc: error unmarshalling request: " + text);
   }
 
-  /// Only a client in the same process needs this method, because a server never writes requests.
+  /// Only used by in-process clients, since a server never serializes requests.
   @Override
   public InputStream stream(Decoded<Message> request) {
     return switch (request) {
@@ -177,20 +176,20 @@ final class RequestMarshaller implements MethodDescriptor.Marshaller<Decoded<Mes
     };
   }
 
-  /// The result of decoding a request message. A marshaller cannot end a call with a status of its
-  /// own, so it passes the status on to the handler of the call.
+  /// The result of decoding a request. A marshaller cannot close a call with a custom status, so
+  /// errors are passed on to the call handler.
   public sealed interface Decoded<T> {
     /// A decoded message.
     ///
-    /// @param chargedBytes what the call has been charged for the message
+    /// @param chargedBytes the amount charged to the call for the message
     record Message<T>(T message, long chargedBytes) implements Decoded<T> {}
 
-    /// The message is still compressed.
+    /// A message that is still compressed.
     ///
-    /// @param inflate inflates and decodes it, which is too slow for an event loop
+    /// @param inflate decompresses and decodes it; too slow to run on an event loop
     record Compressed<T>(Supplier<Decoded<T>> inflate) implements Decoded<T> {}
 
-    /// The message could not be decoded. `status` tells the client why.
+    /// A message that could not be decoded, with the status to return to the client.
     record Unreadable<T>(Status status) implements Decoded<T> {}
   }
 }

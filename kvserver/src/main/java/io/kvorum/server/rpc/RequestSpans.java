@@ -19,15 +19,15 @@ import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
-/// Gives the spans of requests the names and attributes that they have in etcd (spec/operations.md
-/// §5.16). These contain keys, but never values.
+/// Builds request spans with the same names and attributes as etcd (spec/operations.md §5.16).
+/// Attributes include keys but never values.
 final class RequestSpans {
   private RequestSpans() {}
 
-  /// Describes a request. Empty for one that has no span besides that of its call.
+  /// Returns the span for a request, or empty if it is covered only by the call's span.
   ///
-  /// @param method the full name of the called method
-  /// @param named creates a span with a name
+  /// @param method the full gRPC method name
+  /// @param named creates a span builder with the given name
   static Optional<SpanBuilder> of(
       String method, Object request, Function<String, SpanBuilder> named) {
     return switch (request) {

@@ -11,27 +11,26 @@ import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// The network memory for the large responses of one stream (decision 35). gRPC copies a response
-/// into that memory, where it stays until the client has read it. Streams share a budget, so that
-/// they cannot take the memory that other requests need.
+/// Reserves network memory for one stream's large responses (decision 35). gRPC buffers a response
+/// until the client reads it, so streams share a budget that keeps them from starving other
+/// requests of memory.
 ///
 /// ```
-/// nothing ──take──▶ waiting ──▶ granted ──take──▶ in use ──sent──▶ nothing
+/// idle ──tryAcquire──▶ waiting ──▶ granted ──tryAcquire──▶ in use ──onDrained──▶ idle
 /// ```
 ///
-/// Owned by the event loop of the call.
+/// Confined to the call's event loop.
 public final class ResponseMemory {
-  /// gRPC lets this much wait on each call, and reports when less than that is left. Smaller
-  /// responses therefore take no part in the budget.
+  /// gRPC's per-call `onReady` threshold. Smaller responses bypass the budget.
   private static final long LARGE_BYTES = 32 << 10;
 
-  /// While the clients' memory is nearly used up, small responses are deferred this often, so that
-  /// an event for thousands of streams goes out in waves.
+  /// Under memory pressure, a small response is deferred up to this many times, which staggers the
+  /// fan-out of an event to thousands of streams.
   private static final int MAX_DEFERRALS = 5;
 
   private static final Duration DEFERRAL = Duration.ofMillis(10);
 
-  /// With less than this left to read, a connection is not a slow consumer.
+  /// A connection with a smaller backlog is not considered a slow consumer.
   private static final long BACKLOG_BYTES = 256 << 10;
 
   private final CallAccount account = CallAccount.current();
@@ -41,15 +40,15 @@ public final class ResponseMemory {
   private final Runnable goOn;
   private final Consumer<Status> fail;
   private final Runnable cutOff = CallResets.cutOffOfCurrentCall();
-  private @Nullable Claim claim; // null while the call neither has memory nor waits for it
+  private @Nullable Claim claim; // null unless a reservation is pending or granted
 
   private int deferrals;
   private boolean isDeferred;
 
-  /// Creates the memory of the call that the current thread is opening.
+  /// Creates an instance for the call being opened on the current thread.
   ///
-  /// @param goOn lets the call check whether its responses have left, and whether it can send more
-  /// @param fail ends the call if the budget refuses it
+  /// @param goOn prompts the call to check whether its responses have drained and it can send more
+  /// @param fail closes the call if the budget rejects it
   public ResponseMemory(ReadBudget budget, Executor loop, Runnable goOn, Consumer<Status> fail) {
     this.budget = budget;
     this.loop = loop;
@@ -57,7 +56,7 @@ public final class ResponseMemory {
     this.fail = fail;
   }
 
-  /// Takes the memory for a response that is sent next. Returns false if the call has to wait.
+  /// Acquires memory for the next response. Returns false if the call must wait.
   public boolean take(long responseBytes) {
     if (responseBytes < LARGE_BYTES) {
       return takeSmall(responseBytes);
@@ -69,13 +68,13 @@ public final class ResponseMemory {
     }
     claim.isInUse = claim.isGranted;
     if (claim.isInUse) {
-      loop.execute(goOn); // gRPC reports nothing if the response does not have to wait
+      loop.execute(goOn); // gRPC does not call onReady unless the response is buffered
     }
     return claim.isInUse;
   }
 
-  /// Small responses are charged to the connection. Waiting for room keeps a client that reads
-  /// slowly from being evicted.
+  /// Small responses are charged to the connection. Applying backpressure here keeps a slow
+  /// consumer from being evicted.
   private boolean takeSmall(long responseBytes) {
     ConnectionAccount connection = account.connection();
     if (!connection.isUnderPressure() || stream.isEmpty()) {
@@ -103,14 +102,14 @@ public final class ResponseMemory {
     return isDeferred || (claim != null && !claim.isGranted);
   }
 
-  /// The network has taken all responses so far.
+  /// Called when all responses so far have been written to the network.
   public void sent() {
     if (claim != null && claim.isInUse) {
       release();
     }
   }
 
-  /// Returns the memory to the budget, or stops waiting for it.
+  /// Releases the memory, or cancels a pending reservation.
   public void release() {
     if (claim != null) {
       claim.reservation.release();
@@ -118,7 +117,7 @@ public final class ResponseMemory {
     }
   }
 
-  /// The reservation for one response. The budget calls it on any thread.
+  /// The reservation for one response. Its callbacks can run on any thread.
   private final class Claim implements ReadBudget.Holder {
     private final long bytes;
     private final ReadBudget.Reservation reservation;
@@ -149,9 +148,9 @@ public final class ResponseMemory {
     private void makeRoom() {
       if (equals(claim) && budget.waitingCount() > 0) {
         if (isInUse) {
-          cutOff.run(); // the call releases the memory when it has ended
+          cutOff.run(); // the call releases the memory when it closes
         } else {
-          release(); // for example, the watcher was cancelled while it waited
+          release(); // for example, the watcher was canceled while waiting
         }
       }
     }

@@ -11,11 +11,11 @@ import java.util.Optional;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// A call that the server can end before its handler does. From then on the handler sees a
-/// cancelled call, and everything that it still sends is dropped. Owned by the event loop of the
-/// call, or by the thread that makes its answer.
+/// A call that the server can abort independently of its handler. The handler then sees a canceled
+/// call, and anything it sends is dropped. Confined to the call's event loop or the thread that
+/// builds its response.
 ///
-/// @param <Q> the request type of the handler; the underlying call may have another one
+/// @param <Q> the handler's request type, which can differ from the underlying call's
 final class RevocableCall<Q, A> extends ServerCall<Q, A> {
   private final ServerCall<?, A> call;
   private final MethodDescriptor<Q, A> method;
@@ -24,7 +24,8 @@ final class RevocableCall<Q, A> extends ServerCall<Q, A> {
   private volatile boolean revoked;
   private volatile boolean closed;
 
-  /// @param refusal is asked before each answer, and tells why the client may not have it
+  /// @param refusal evaluated before each response; returns an error if the client is not
+  ///   authorized to receive it
   RevocableCall(
       ServerCall<?, A> call, MethodDescriptor<Q, A> method, Supplier<Optional<Status>> refusal) {
     this.call = call;
@@ -32,8 +33,8 @@ final class RevocableCall<Q, A> extends ServerCall<Q, A> {
     this.refusal = refusal;
   }
 
-  /// Ends the call with `status`, unless its handler has already ended it. Afterwards the caller
-  /// must tell the handler's listener that the call is cancelled.
+  /// Closes the call with `status`, unless the handler already has. The caller must then notify the
+  /// handler's listener of the cancellation.
   void revoke(Status status) {
     revoked = true;
     if (!closed) {
@@ -42,7 +43,8 @@ final class RevocableCall<Q, A> extends ServerCall<Q, A> {
     }
   }
 
-  /// Whether the call's status has been handed to gRPC. The client may not have read it yet.
+  /// Returns whether the final status has been passed to gRPC. The client may not have received it
+  /// yet.
   boolean isClosed() {
     return closed;
   }
@@ -70,7 +72,7 @@ final class RevocableCall<Q, A> extends ServerCall<Q, A> {
     if (revoked) {
       return;
     }
-    // An evicted connection is about to be closed, and must not allocate another response.
+    // An evicted connection is about to close and must not allocate another response.
     Optional<Status> reason =
         account.connection().isClosed() ? Optional.of(GrpcErrors.CONNECTION_CLOSED) : refusal.get();
     if (reason.isPresent()) {

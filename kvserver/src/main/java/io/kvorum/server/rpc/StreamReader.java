@@ -8,11 +8,11 @@ import io.kvorum.replica.command.AuthRefusal;
 import io.kvorum.replica.command.Requester;
 import java.util.Optional;
 
-/// The client of a stream, who may read for hours. He has to prove only once who he is: his token
-/// may expire meanwhile. But he must have the right to read whenever he gets something, and a new
-/// password ends his streams as it ends his tokens.
+/// Authorizes reads on a long-lived stream. The client is authenticated only once, so the stream
+/// survives token expiry, but its permissions are checked before every delivery. A password change
+/// invalidates a user's streams as well as their tokens.
 ///
-/// Used by one thread at a time.
+/// Not thread-safe.
 public final class StreamReader {
   private final AccessControl access;
   private final Caller caller;
@@ -23,12 +23,13 @@ public final class StreamReader {
     this.caller = caller;
   }
 
-  /// Returns the client of the current call.
+  /// Returns an authorizer for the current call.
   public static StreamReader ofCurrentCall(AccessControl access) {
     return new StreamReader(access, Caller.ofCurrentCall());
   }
 
-  /// Returns why the client may not begin to read a range, or nothing if he may.
+  /// Authenticates the client and authorizes a new read of `range`. Returns the error, or empty if
+  /// the read is allowed.
   public Optional<AuthRefusal> refusalToBegin(KeyRange range) {
     AuthState state = access.state();
     Optional<Requester> requester = access.requester(caller, state);
@@ -42,7 +43,7 @@ public final class StreamReader {
     return refusal;
   }
 
-  /// Returns why the client may not go on reading a range, or nothing if he may.
+  /// Reauthorizes an ongoing read of `range`. Returns the error, or empty if the read can continue.
   public Optional<AuthRefusal> refusalToGoOn(KeyRange range) {
     AuthState state = access.state();
     if (!state.isEnabled()) {
@@ -52,7 +53,7 @@ public final class StreamReader {
     return known.isPresent() ? refusal(state, known.get(), range) : refusalToBegin(range);
   }
 
-  /// Whether the stream's token is a JWT that was issued within the last few seconds.
+  /// Returns whether the stream's token is a JWT issued in the last few seconds.
   public boolean hasJustIssuedToken() {
     return access.hasJustIssuedToken(caller);
   }

@@ -5,13 +5,14 @@ import io.kvorum.server.net.CallStream;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 
-/// Ends a call with a single request if the client stalls it: by never completing the request, or
-/// by not reading the response. The time that the server itself takes is not limited, because a
-/// `Lock` call may wait for hours.
+/// Times out a single-request call whose client never finishes sending the request or does not read
+/// the response. Server-side processing time is not limited, because a `Lock` call can wait for
+/// hours.
 ///
-/// Both get [CallStream#DEADLINE_TICKS]. Large responses have their own deadline in [ReadBudget].
+/// Each phase is allowed [CallStream#DEADLINE_TICKS]. Large responses have a separate deadline in
+/// [ReadBudget].
 ///
-/// Owned by the event loop of the call.
+/// Confined to the call's event loop.
 final class UnaryDeadline {
   private final CallStream stream;
   private final BooleanSupplier hasResponded;
@@ -21,7 +22,7 @@ final class UnaryDeadline {
   private int incompleteTicks;
   private int unreadTicks;
 
-  /// Starts the deadline of the call that the current thread is opening.
+  /// Starts the deadline for the call being opened on the current thread.
   UnaryDeadline(CallStream stream, BooleanSupplier hasResponded, Runnable requestTimedOut) {
     this.stream = stream;
     this.hasResponded = hasResponded;

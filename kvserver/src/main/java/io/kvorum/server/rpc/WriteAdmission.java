@@ -23,27 +23,28 @@ import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 
-/// Decides whose command enters the log next (decision 39).
+/// Admission control for proposals (decision 39).
 ///
-/// The log is first in, first out, so it is kept short: only a limited cost is in flight, and the
-/// rest waits here in fair order. Commands that keep leases and the cluster alive, small writes and
-/// bulk writes each have their own queue and their own capacity.
+/// The Raft log is FIFO, so this class bounds the total cost in flight and holds the remaining
+/// commands in fair queues. Liveness-critical commands (leases and cluster upkeep), small writes
+/// and bulk writes each have a separate queue and capacity.
 ///
-/// Costs are in bytes. Work that does not depend on the size of a command counts as the number of
-/// bytes that take about as long to replicate and apply. Thread-safe.
+/// Costs are in bytes. Work that is independent of a command's size is expressed as the number of
+/// bytes that would take about as long to replicate and apply. Thread-safe.
 public final class WriteAdmission implements Writes.Commands {
   private static final long COMMAND_COST = 8 << 10;
   private static final long OPERATION_COST = 2 << 10;
 
   private static final long MAX_SMALL_COST = 128 << 10;
 
-  /// About 500 commands: enough to fill every sync of the log, and a few milliseconds to apply.
+  /// About 500 commands: enough to fill every fsync batch, yet only a few milliseconds to apply.
   private static final long CAPACITY = 4 << 20;
 
-  /// A transaction that compares long ranges may scan the whole store, so only one is in flight.
+  /// A transaction that compares large ranges can scan the entire store, so only one is admitted at
+  /// a time.
   private static final long LONG_COMPARE_COST = CAPACITY;
 
-  /// A long delete is slow only once. After that, it skips tombstones.
+  /// A large range delete is slow only the first time. Repeats skip the tombstones.
   private static final long LONG_DELETE_COST = CAPACITY / 16;
 
   /// A put with `ignore_value` rewrites a stored value of unknown size.
@@ -55,7 +56,7 @@ public final class WriteAdmission implements Writes.Commands {
   private final FairLimiter small;
   private final FairLimiter bulk;
 
-  /// @param areShort whether ranges hold only a few keys
+  /// @param areShort tests whether the ranges contain only a few keys
   public WriteAdmission(
       Writes.Commands log,
       Predicate<List<KeyRange>> areShort,

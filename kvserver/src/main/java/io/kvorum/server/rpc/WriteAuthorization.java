@@ -17,15 +17,15 @@ import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.function.BiPredicate;
 
-/// Keeps commands out of the log that their requester may not submit. Otherwise anyone who can
-/// connect could make every member replicate and sync megabytes, only to deny them afterwards.
+/// Rejects unauthorized commands before they are proposed. Otherwise any client could make every
+/// member replicate and fsync megabytes of commands that are denied at apply time.
 ///
-/// The applier still has the last word. This member's permissions may be stale, so a command is
-/// only denied here after a read index has confirmed them. The keys of leases are left to the
-/// applier. Thread-safe.
+/// The applier's check remains authoritative. Local permissions can be stale, so a command is
+/// denied here only after a read index confirms them. Keys attached to leases are checked only by
+/// the applier. Thread-safe.
 ///
-/// @param failsOtherwise whether a command fails for a reason that takes precedence over
-///   permissions in etcd, such as its size or an alarm
+/// @param failsOtherwise tests whether a command fails with an error that etcd reports ahead of
+///   permission errors, such as a size limit or an alarm
 public record WriteAuthorization(
     Writes.Commands next,
     AccessControl access,

@@ -25,13 +25,14 @@ import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// Carries out the requests that go through the log: checks the quota, proposes the command, and
-/// answers the call when the outcome is known. Safe for any event loop.
+/// Executes requests that go through Raft: checks the quota, proposes the command, and responds
+/// once the outcome is known. Can be called from any event loop.
 public final class Writes {
-  /// Proposes commands. Members use `Proposals`, tests a scripted log.
+  /// Proposes commands. Backed by `Proposals` in production and by a scripted log in tests.
   @FunctionalInterface
   public interface Commands {
-    /// Proposes the command for the requester. The callback receives its outcome once, on `loop`.
+    /// Proposes a command on behalf of `requester`. The callback is invoked exactly once, on
+    /// `loop`.
     void submit(
         Requester requester,
         LogCommand.Builder command,
@@ -66,9 +67,9 @@ public final class Writes {
     this.access = access;
   }
 
-  /// Checks the quota. As in etcd this happens before the request itself is checked. If the quota
-  /// is exhausted, this member proposes the alarm that stops writes on all members. The call is
-  /// refused when that proposal has ended.
+  /// Checks the quota, which, as in etcd, precedes request validation. If the quota is exceeded,
+  /// proposes the alarm that blocks writes cluster-wide, and fails the call once that proposal
+  /// completes.
   public boolean haveRoomFor(long costBytes, Reply<?> reply) {
     if (quota.hasRoomFor(costBytes)) {
       return true;
@@ -78,8 +79,8 @@ public final class Writes {
     return false;
   }
 
-  /// Proposes a command. When it has been applied, the call is answered with the message that
-  /// `response` creates from the result and the header.
+  /// Proposes a command and, once it is applied, sends the message that `response` builds from the
+  /// result and header.
   public <A> void propose(
       LogCommand.Builder command,
       long costBytes,
@@ -92,8 +93,8 @@ public final class Writes {
         (applied, header) -> reply.send(response.apply(applied.response(), header)));
   }
 
-  /// Proposes a command. When it has been applied, `answer` must answer the call, and runs in its
-  /// context. If the command is rejected or fails, the call ends with the error.
+  /// Proposes a command and, once it is applied, runs `answer` in the call's context to complete
+  /// the call. If the command is rejected or fails, the call is closed with the error.
   public void proposeThen(
       LogCommand.Builder command,
       long costBytes,
@@ -115,8 +116,8 @@ public final class Writes {
         });
   }
 
-  /// Proposes a command for the caller of the current call, and passes its outcome to `then` on the
-  /// current event loop.
+  /// Proposes a command on behalf of the current call's client and passes the outcome to `then` on
+  /// the current event loop.
   public void submit(LogCommand.Builder command, Consumer<Outcome> then) {
     Optional<Requester> requester = access.requester();
     if (requester.isPresent()) {
@@ -126,7 +127,7 @@ public final class Writes {
     }
   }
 
-  /// Proposes a command that this member wants itself, and passes its outcome to `then` on the
+  /// Proposes an internal command on behalf of this member and passes the outcome to `then` on the
   /// current event loop.
   public void submitForMember(LogCommand.Builder command, Consumer<Outcome> then) {
     submit(Requester.MEMBER, command, then);
@@ -150,8 +151,8 @@ public final class Writes {
         });
   }
 
-  /// Proposes the alarm. The returned future completes when the proposal has ended, even if it
-  /// failed. Writes that are refused in the meantime share this proposal.
+  /// Proposes the alarm. The future completes normally even if the proposal fails. Writes rejected
+  /// in the meantime share the same proposal.
   private CompletableFuture<Void> raiseNoSpaceAlarm() {
     CompletableFuture<Void> raised = new CompletableFuture<>();
     CompletableFuture<Void> underWay = raisingAlarm.compareAndExchange(null, raised);
@@ -173,7 +174,7 @@ public final class Writes {
     return raised;
   }
 
-  /// The outcome of a proposal: the result of the command, or the reason why there is none.
+  /// The outcome of a proposal: the command's result, or a failure.
   public sealed interface Outcome {
     record Known(ApplyResult result) implements Outcome {}
 

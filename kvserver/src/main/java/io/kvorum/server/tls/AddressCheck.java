@@ -17,20 +17,19 @@ import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.RejectedExecutionException;
 
-/// Checks that whoever has connected comes from an address of its certificate, as etcd does. The
-/// certificate must name the address, or a host that has this address. If it names neither hosts
-/// nor addresses, it may come from anywhere.
+/// Verifies an inbound connection's source address against its certificate's SANs, as etcd does.
+/// The certificate must list the address, or a hostname that resolves to it. A certificate with no
+/// DNS or IP SANs is accepted from any address.
 ///
-/// Nothing gets past this handler before the TLS handshake and the check are complete. Owned by the
-/// connection's event loop. Hosts are looked up on a thread of their own, because that can take as
-/// long as a name server likes.
+/// Inbound data is held until the handshake and this check complete. Confined to the connection's
+/// event loop. DNS lookups run on a dedicated thread, because they can block indefinitely.
 final class AddressCheck extends ChannelInboundHandlerAdapter {
   private static final String WILDCARD = "*";
 
   private final Tls tls;
   private final TlsConfig.Trust trust;
 
-  /// What has arrived during the check: no more than one read of the socket brings.
+  /// Data received during the check; at most one socket read.
   private final Queue<Object> held = new ArrayDeque<>();
 
   AddressCheck(Tls tls, TlsConfig.Trust trust) {
@@ -52,7 +51,7 @@ final class AddressCheck extends ChannelInboundHandlerAdapter {
     if (!trust.checksAddresses()
         || names.isEmpty()
         || !names.get().hasHosts()
-        || !(channel.remoteAddress() instanceof InetSocketAddress remote) // a socket file
+        || !(channel.remoteAddress() instanceof InetSocketAddress remote) // a Unix domain socket
         || names.get().addresses().contains(remote.getAddress())) {
       context.pipeline().remove(this);
       return;
@@ -60,20 +59,20 @@ final class AddressCheck extends ChannelInboundHandlerAdapter {
     channel.config().setAutoRead(false);
     CertificateNames valid = names.get();
     Thread.ofVirtual()
-        .name("peer-names")
+        .name("peer-dns-lookup")
         .start(
             () -> {
               boolean isAtHost = isAtOneOf(valid.hosts(), remote.getAddress());
               try {
                 context.executor().execute(() -> decide(context, isAtHost, valid));
               } catch (RejectedExecutionException e) {
-                // The member has stopped meanwhile.
+                // The member has shut down.
               }
             });
   }
 
-  /// Whether one of the hosts has this address. For a host with a wildcard, the name of the address
-  /// is looked up.
+  /// Returns whether any of the hostnames resolves to the address. Wildcard names are matched by
+  /// reverse lookup.
   private static boolean isAtOneOf(List<String> hosts, InetAddress address) {
     for (String host : hosts) {
       try {
@@ -82,7 +81,7 @@ final class AddressCheck extends ChannelInboundHandlerAdapter {
           return true;
         }
       } catch (UnknownHostException e) {
-        // The certificate may name other hosts.
+        // Try the remaining hostnames.
       }
     }
     String name = hosts.isEmpty() ? "" : address.getCanonicalHostName().toLowerCase(Locale.ROOT);
@@ -98,7 +97,7 @@ final class AddressCheck extends ChannelInboundHandlerAdapter {
     if (!isAtHost) {
       tls.rejected(
           context.channel(),
-          "it does not come from an address of its certificate, which is valid for " + valid);
+          "the remote address does not match the certificate, which is valid for " + valid);
       var unused = context.close();
       return;
     }
@@ -122,7 +121,7 @@ final class AddressCheck extends ChannelInboundHandlerAdapter {
     context.fireChannelInactive();
   }
 
-  /// [Tls] has logged why the handshake failed.
+  /// [Tls] has already logged the handshake failure.
   @Override
   public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
     var unused = context.close();

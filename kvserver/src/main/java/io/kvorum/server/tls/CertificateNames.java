@@ -16,11 +16,11 @@ import javax.naming.directory.Attribute;
 import javax.naming.ldap.LdapName;
 import javax.naming.ldap.Rdn;
 
-/// The names and addresses for which a certificate is valid.
+/// The names and addresses that a certificate is valid for.
 ///
-/// @param commonName the common name of the subject, which counts only where a setting asks for it
-/// @param hosts DNS names, which may begin with `*.`
-/// @param addresses IP addresses
+/// @param commonName the subject's common name, used only where the configuration calls for it
+/// @param hosts the DNS SANs, which can start with `*.`
+/// @param addresses the IP SANs
 record CertificateNames(
     Optional<String> commonName, List<String> hosts, List<InetAddress> addresses) {
   private static final int DNS_NAME = 2;
@@ -31,7 +31,7 @@ record CertificateNames(
     addresses = List.copyOf(addresses);
   }
 
-  /// Reads the names of a certificate. Malformed ones count as missing.
+  /// Extracts the names from a certificate, ignoring malformed ones.
   public static CertificateNames of(X509Certificate certificate) {
     return new CertificateNames(
         commonNameOf(certificate),
@@ -39,12 +39,12 @@ record CertificateNames(
         alternatives(certificate, IP_ADDRESS).flatMap(ip -> literal(ip).stream()).toList());
   }
 
-  /// If a subject has several common names, the last one counts, as in etcd. If it is not clear
-  /// which is the last, none counts.
+  /// If the subject has several common names, the last one wins, as in etcd. If the order is
+  /// ambiguous, none is used.
   private static Optional<String> commonNameOf(X509Certificate certificate) {
     Optional<String> last = Optional.empty();
     try {
-      // The list has the order of the certificate. The text begins with the last part.
+      // The RDN list is in certificate order; the string representation is reversed.
       for (Rdn part : new LdapName(certificate.getSubjectX500Principal().getName()).getRdns()) {
         Attribute names = part.toAttributes().get("CN");
         if (names != null) {
@@ -80,12 +80,12 @@ record CertificateNames(
         .collect(Collectors.joining(", "));
   }
 
-  /// Whether the certificate names any host or address.
+  /// Returns whether the certificate has any DNS or IP SANs.
   public boolean hasHosts() {
     return !hosts.isEmpty() || !addresses.isEmpty();
   }
 
-  /// Whether the certificate is valid for a host, which may be a name or an address.
+  /// Returns whether the certificate is valid for a hostname or IP address.
   public boolean isValidFor(String host) {
     Optional<InetAddress> address = literal(host);
     if (address.isPresent()) {

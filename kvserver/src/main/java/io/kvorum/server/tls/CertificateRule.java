@@ -18,37 +18,37 @@ import java.util.stream.Stream;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.X509ExtendedTrustManager;
 
-/// Decides whose certificates one side accepts. A certificate must lead to a trusted authority,
-/// must not be revoked, and must have an allowed name if the settings list any. The rule is the
-/// same for connections in both directions, as in etcd, and for resumed sessions.
+/// The trust manager for client or peer TLS. A certificate must chain to a trusted CA, must not be
+/// revoked, and must match the allowed names, if any are configured. As in etcd, the same policy
+/// applies to inbound and outbound connections. It also applies to resumed sessions.
 final class CertificateRule extends X509ExtendedTrustManager
     implements ResumableX509ExtendedTrustManager {
-  // BoringSSL's codes for why a certificate is refused. The other end gets the alert that belongs
-  // to it. Without a code, it would learn of an internal error.
+  // BoringSSL's verification error codes, which determine the alert sent to the remote end. Without
+  // one, it would send `internal_error`.
   private static final int EXPIRED = 10;
   private static final int UNKNOWN_AUTHORITY = 20;
   private static final int REVOKED = 23;
   private static final int REJECTED = 28;
 
-  /// How many chains are remembered at most.
+  /// The maximum number of cached chains.
   private static final int MOST_REMEMBERED = 1_000;
 
   private final X509ExtendedTrustManager authorities;
   private final Set<BigInteger> revoked;
   private final TlsConfig.Trust trust;
 
-  /// Clients connect again and again with the same certificates, which take longer to parse and to
-  /// check than the rest of a handshake.
+  /// Caches verified chains. Clients reconnect with the same certificates, and parsing and
+  /// verifying them dominates the handshake.
   private final Map<List<X509Certificate>, Accepted> accepted = new ConcurrentHashMap<>();
 
-  /// What is remembered of an accepted chain.
+  /// The cache entry for a verified chain.
   ///
-  /// @param expiry when the first of its certificates, or the next trusted CA, expires
-  /// @param names those of its first certificate
+  /// @param expiry the earliest upcoming expiry among the chain and the trusted CAs
+  /// @param names the names in the leaf certificate
   private record Accepted(Instant expiry, CertificateNames names) {}
 
-  /// @param authorities checks that a certificate leads to a trusted authority
-  /// @param revoked the serial numbers of revoked certificates, of whatever authority
+  /// @param authorities verifies that a certificate chains to a trusted CA
+  /// @param revoked the serial numbers of revoked certificates, regardless of issuer
   CertificateRule(
       X509ExtendedTrustManager authorities, Set<BigInteger> revoked, TlsConfig.Trust trust) {
     this.authorities = authorities;
@@ -56,26 +56,26 @@ final class CertificateRule extends X509ExtendedTrustManager
     this.trust = trust;
   }
 
-  /// Who presented a certificate.
+  /// The TLS role of the party that presented a certificate.
   enum Presenter {
-    /// The one that opened the connection.
+    /// The party that initiated the connection.
     CLIENT,
-    /// The one that accepted it.
+    /// The party that accepted the connection.
     SERVER
   }
 
-  /// A check of the JDK's trust manager, which has six of them.
+  /// A call to one of the six check methods of the JDK's trust manager.
   private interface Check {
     void run() throws CertificateException;
   }
 
-  /// Whether a connection may stay open whose certificate was accepted earlier. That it has expired
-  /// since then does not matter.
+  /// Returns whether an established connection's chain is still trusted. Expiry since the handshake
+  /// is ignored.
   boolean stillAccepts(X509Certificate[] chain, Presenter presenter) {
     try {
       switch (presenter) {
         case CLIENT -> checkClientTrusted(chain, chain[0].getPublicKey().getAlgorithm());
-        case SERVER -> checkServerTrusted(chain, "UNKNOWN"); // what the JDK says for TLS 1.3
+        case SERVER -> checkServerTrusted(chain, "UNKNOWN"); // the JDK's auth type for TLS 1.3
       }
       return true;
     } catch (CertificateException refusal) {
@@ -83,7 +83,7 @@ final class CertificateRule extends X509ExtendedTrustManager
     }
   }
 
-  /// Checks the chain of a client, of which nothing depends on the connection.
+  /// Verifies a client's chain. The result is independent of the connection, so it can be cached.
   private void checkClient(X509Certificate[] chain, Check byAuthority) throws CertificateException {
     Instant now = Instant.now();
     Accepted earlier = accepted.get(List.of(chain));
@@ -103,7 +103,7 @@ final class CertificateRule extends X509ExtendedTrustManager
     accepted.put(List.of(chain), new Accepted(expiry, CertificateNames.of(chain[0])));
   }
 
-  /// Returns the names in the first certificate of a chain.
+  /// Returns the names in a chain's leaf certificate.
   CertificateNames namesOf(X509Certificate[] chain) {
     Accepted earlier = accepted.get(List.of(chain));
     return earlier != null ? earlier.names() : CertificateNames.of(chain[0]);
@@ -131,7 +131,7 @@ final class CertificateRule extends X509ExtendedTrustManager
           "the certificate of %s is not accepted: %s"
               .formatted(chain[0].getSubjectX500Principal(), reason.getMessage()),
           refusal,
-          // If the chain does not lead to an authority, the JDK's reason is another exception.
+          // The JDK's root cause is a different exception type if the CA is unknown.
           reason instanceof CertificateException ? REJECTED : UNKNOWN_AUTHORITY);
     }
     if (!hasAllowedName(CertificateNames.of(chain[0]))) {
@@ -206,7 +206,8 @@ final class CertificateRule extends X509ExtendedTrustManager
     checkClientTrusted(chain, chain[0].getPublicKey().getAlgorithm());
   }
 
-  /// A session is resumed only with the same host, so its name needs no second check.
+  /// A session is only resumed with the same host, so the hostname does not need to be verified
+  /// again.
   @Override
   public void resumeServerTrusted(X509Certificate[] chain, SSLEngine engine)
       throws CertificateException {

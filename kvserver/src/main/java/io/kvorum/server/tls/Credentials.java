@@ -42,20 +42,19 @@ import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509ExtendedTrustManager;
 import org.jspecify.annotations.Nullable;
 
-/// What the files of one side contained when they were read: certificates, keys, authorities and
-/// revocation list. New files lead to new credentials, and these never change.
+/// An immutable snapshot of an endpoint's TLS files: certificates, keys, trusted CAs and CRL. A
+/// reload creates a new instance.
 final class Credentials {
-  /// The form in which the JDK and Netty hold keys in memory. The JDK's default, PKCS12, encrypts
-  /// each of them with 10,000 rounds of hashing, which took half a second of a start.
+  /// The type of the in-memory key stores. The JDK's default, PKCS12, encrypts each key with 10,000
+  /// hash iterations, which noticeably slows startup.
   private static final String KEY_STORE = "JKS";
 
-  /// The suites of TLS 1.3. The settings list only those of TLS 1.2.
+  /// The TLS 1.3 cipher suites. The configuration only covers TLS 1.2 suites.
   private static final List<String> TLS_1_3_SUITES =
       List.of("TLS_AES_128_GCM_SHA256", "TLS_AES_256_GCM_SHA384", "TLS_CHACHA20_POLY1305_SHA256");
 
-  /// Releases the native contexts of credentials that nobody uses any more. Each connection holds a
-  /// reference of its own. Netty's other way, a finalizer per connection, makes the pauses of the
-  /// garbage collector longer.
+  /// Releases the native contexts of unreachable credentials. Each connection holds its own
+  /// reference. Netty's alternative, a finalizer per connection, lengthens GC pauses.
   private static final Cleaner CONTEXTS = Cleaner.create();
 
   private final Map<Path, ByteString> files;
@@ -90,7 +89,7 @@ final class Credentials {
     this.dialling = dialler();
   }
 
-  /// Reads the contents of all files that the settings name.
+  /// Reads all configured files.
   static Map<Path, ByteString> read(TlsConfig config) throws IOException {
     Map<Path, ByteString> files = new TreeMap<>();
     for (Path file :
@@ -109,9 +108,9 @@ final class Credentials {
     return files;
   }
 
-  /// Returns the credentials that these files contain.
+  /// Parses credentials from file contents.
   ///
-  /// @param protocols the names of the protocols that are spoken on accepted connections
+  /// @param protocols the ALPN protocols offered on inbound connections
   /// @throws GeneralSecurityException if a file is malformed, or a key is unsupported or does not
   ///   match its certificate
   static Credentials of(Map<Path, ByteString> files, TlsConfig config, List<String> protocols)
@@ -136,7 +135,7 @@ final class Credentials {
         config.selfSigned().isPresent()
             ? InsecureTrustManagerFactory.INSTANCE
             : TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
-    factory.init((KeyStore) null); // the CAs of the JDK
+    factory.init((KeyStore) null); // the JDK's default trust store
     for (TrustManager manager : factory.getTrustManagers()) {
       if (manager instanceof X509ExtendedTrustManager certificates) {
         return certificates;
@@ -230,7 +229,7 @@ final class Credentials {
     return context;
   }
 
-  /// Whether this member's own certificates, or the keys of its CAs, rule out BoringSSL.
+  /// Returns whether this member's certificates, or its CAs' keys, rule out BoringSSL.
   private boolean needsJdkEngine() {
     return Stream.of(presented, presentedWhenDialling)
             .flatMap(Optional::stream)
@@ -239,7 +238,7 @@ final class Credentials {
             && Stream.of(rule.getAcceptedIssuers()).anyMatch(EngineFallback::hasJdkOnlyKey));
   }
 
-  /// Returns the same credentials on the JDK's engine. They are built on first use.
+  /// Returns the equivalent credentials for the JDK's engine, built lazily.
   Credentials onJdkEngine() {
     if (provider == SslProvider.JDK) {
       return this;
@@ -251,24 +250,24 @@ final class Credentials {
       } catch (IOException | GeneralSecurityException e) {
         throw new IllegalStateException("the JDK's engine cannot use the certificates", e);
       }
-      jdkFallback = fallback; // a race only builds them twice
+      jdkFallback = fallback; // benign race: at worst, built twice
     }
     return fallback;
   }
 
-  /// Whether the credentials were read from files with these contents.
+  /// Returns whether these credentials were parsed from the given file contents.
   boolean areFrom(Map<Path, ByteString> contents) {
     return files.equals(contents);
   }
 
-  /// For connections that this member accepts.
+  /// Returns the context for inbound connections.
   ///
-  /// @throws IllegalStateException if there is no certificate to present
+  /// @throws IllegalStateException if no server certificate is configured
   SslContext accepting() {
     return accepting.orElseThrow(() -> new IllegalStateException("there is no certificate"));
   }
 
-  /// For connections that this member opens.
+  /// Returns the context for outbound connections.
   SslContext dialling() {
     return dialling;
   }
@@ -277,7 +276,7 @@ final class Credentials {
     return rule;
   }
 
-  /// When the first of the certificates expires that this member presents; empty if there is none.
+  /// Returns the earliest expiry among this member's certificates, or empty if it has none.
   Optional<Instant> expiry() {
     return Stream.of(presented, presentedWhenDialling)
         .flatMap(Optional::stream)

@@ -11,23 +11,23 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
-/// Remembers the hosts whose certificates need the JDK's TLS engine (decision 44).
+/// Tracks the hosts whose certificates require the JDK's TLS engine (decision 44).
 ///
-/// The engine is chosen before the other end shows its certificate. After a handshake has failed in
-/// a way that points to a limitation of BoringSSL, the host's handshakes use the JDK's engine on
-/// trial. Several clients may share the host's address, so the trial lasts until one of them fails
-/// there as well or the time is up. The host stays on the JDK's engine if it authenticates with a
-/// certificate that needs it. Thread-safe.
+/// The engine must be chosen before the remote end presents its certificate. When a handshake fails
+/// in a way that suggests a BoringSSL limitation, the host is switched to the JDK's engine for a
+/// trial period. Several clients can share an address, so the trial lasts until it expires or a
+/// handshake also fails on that engine. The switch becomes permanent if the host authenticates with
+/// a certificate that requires it. Thread-safe.
 final class EngineFallback {
-  /// Bounds each collection. A full one is cleared, which costs its hosts one more failed
+  /// Bounds each collection. A full one is cleared, which costs each of its hosts one more failed
   /// handshake.
   private static final int MAX_HOSTS = 4_096;
 
   /// Longer than gRPC's maximum reconnect backoff, which is two minutes.
   private static final Duration TRIAL = Duration.ofMinutes(3);
 
-  /// BoringSSL's errors for such certificates. If a client's key fits none of the signature
-  /// algorithms on offer, it sends either an alert or no certificate.
+  /// BoringSSL's errors for such certificates. A client whose key matches none of the offered
+  /// signature algorithms sends either an alert or no certificate.
   private static final List<String> SYMPTOMS =
       List.of(
           "KEY_USAGE_BIT_INCORRECT",
@@ -41,7 +41,7 @@ final class EngineFallback {
   private final Map<String, Long> trialStartNanos = new ConcurrentHashMap<>();
   private final Set<String> confirmed = ConcurrentHashMap.newKeySet();
 
-  /// Whether a handshake with this host that begins at `nowNanos` should use the JDK's engine.
+  /// Returns whether a handshake with this host starting at `nowNanos` should use the JDK's engine.
   boolean selectsJdk(String host, long nowNanos) {
     Long startNanos = trialStartNanos.get(host);
     return confirmed.contains(host)
@@ -64,15 +64,15 @@ final class EngineFallback {
     }
   }
 
-  /// Whether a handshake with this leaf certificate needs the JDK's engine. Netty's BoringSSL
-  /// rejects some key types, and key usages without `digitalSignature`.
+  /// Returns whether this leaf certificate requires the JDK's engine. Netty's BoringSSL rejects
+  /// some key types, as well as key usages without `digitalSignature`.
   static boolean needsJdkEngine(X509Certificate leaf) {
     boolean[] keyUsage = leaf.getKeyUsage();
     return hasJdkOnlyKey(leaf) || (keyUsage != null && !keyUsage[DIGITAL_SIGNATURE]);
   }
 
-  /// Whether the key of a certificate is Ed25519 or on P-521. If that of a CA is, the certificates
-  /// that it issues probably have such keys, too.
+  /// Returns whether a certificate has an Ed25519 or P-521 key. A CA with such a key probably
+  /// issues certificates with the same key type.
   static boolean hasJdkOnlyKey(X509Certificate certificate) {
     PublicKey key = certificate.getPublicKey();
     return key instanceof EdECPublicKey

@@ -9,25 +9,26 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.concurrent.Executor;
 
-/// Begins a connection on a port with TLS. A TLS handshake replaces it by the handler that makes
-/// the handshake. A client that speaks plain text gets an answer, and the connection is closed.
-/// Owned by the connection's event loop.
+/// Sniffs the first byte of a connection to a TLS port. If it starts a TLS handshake, this handler
+/// replaces itself with the `SslHandler`. A plaintext client gets an error and is disconnected.
+/// Confined to the connection's event loop.
 ///
 /// ```
-/// 0x16      a TLS handshake
-/// a letter  HTTP in plain text: status 400 with an explanation
-/// others    an alert, which tells programs that this port speaks TLS
+/// 0x16      TLS handshake
+/// a letter  plaintext HTTP: status 400 with an explanation
+/// other     a TLS alert, which tells the client that the port uses TLS
 /// ```
 ///
-/// The answer to HTTP/2 is one of HTTP/1, too. gRPC clients recognize it, use other members, and
-/// wait longer before each new attempt. An answer in HTTP/2 would count as a successful connection.
+/// HTTP/2 clients also get an HTTP/1 response. gRPC clients treat it as a connection failure, so
+/// they fail over and back off, whereas an HTTP/2 response would count as a successful connection.
 final class HandshakeOrPlainText extends ByteToMessageDecoder {
   private static final int HANDSHAKE = 0x16;
 
-  /// A fatal alert of TLS: unexpected message.
+  /// A fatal `unexpected_message` TLS alert.
   private static final byte[] ALERT = {0x15, 3, 3, 0, 2, 2, 10};
 
-  /// Go's HTTP/2 library recognizes the first nine bytes, and says so in its error message.
+  /// Go's HTTP/2 library recognizes the first nine bytes and mentions HTTP/1.1 in its error
+  /// message.
   private static final byte[] EXPLANATION =
       """
       HTTP/1.1 400 Bad Request\r
@@ -52,7 +53,7 @@ final class HandshakeOrPlainText extends ByteToMessageDecoder {
     if (isRejected) {
       in.skipBytes(in.readableBytes());
     } else if (first == HANDSHAKE) {
-      // The new handler gets the bytes that have been read.
+      // Buffered bytes are forwarded to the new handler.
       context.pipeline().replace(this, null, tls.handshake(context.channel(), handshakes));
     } else {
       isRejected = true;

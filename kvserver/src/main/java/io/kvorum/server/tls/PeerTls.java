@@ -17,14 +17,14 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// TLS on the connections between members. It also decides for which members a certificate may
-/// speak (decision 27).
+/// TLS for peer connections. Also verifies that a certificate matches the member that presents it
+/// (decision 27).
 ///
-/// A member without certificates has no [Tls] until it connects to another member that has some.
-/// The thread `peer-handshake` signs and checks certificates, so that Raft messages need not wait
-/// for that. Safe for any thread.
+/// A member without certificates creates its [Tls] lazily, when it first connects to a peer that
+/// uses TLS. Handshake cryptography runs on the `peer-handshake` thread, so that it does not delay
+/// Raft messages. Thread-safe.
 public final class PeerTls implements PeerEncryption, AutoCloseable {
-  /// How many steps of handshakes may wait for their thread. Further handshakes fail.
+  /// The maximum number of queued handshake tasks. Further handshakes fail.
   private static final int MAX_WAITING_STEPS = 4_096;
 
   private final TlsConfig config;
@@ -45,10 +45,10 @@ public final class PeerTls implements PeerEncryption, AutoCloseable {
     this.observer = observer;
   }
 
-  /// Reads the certificates if there are any.
+  /// Loads the certificates, if any are configured.
   ///
-  /// @param observer called once, as soon as certificates are used
-  /// @throws IOException if they cannot be used; the message says which file is wrong
+  /// @param observer called once, when TLS is initialized
+  /// @throws IOException if the certificates are invalid; the message names the file
   public static PeerTls start(TlsConfig config, Consumer<Tls> observer) throws IOException {
     PeerTls members = new PeerTls(config, observer);
     if (config.isGiven()) {
@@ -64,7 +64,7 @@ public final class PeerTls implements PeerEncryption, AutoCloseable {
     }
     Tls created = Tls.start(Tls.Side.PEER, config);
     if (!tls.compareAndSet(null, created)) {
-      created.close(); // another thread was faster
+      created.close(); // lost the race
       return started();
     }
     observer.accept(created);
@@ -75,7 +75,7 @@ public final class PeerTls implements PeerEncryption, AutoCloseable {
   }
 
   private Tls started() {
-    return Objects.requireNonNull(tls.get(), "the settings name no certificate");
+    return Objects.requireNonNull(tls.get(), "no certificate is configured");
   }
 
   @Override
@@ -84,8 +84,8 @@ public final class PeerTls implements PeerEncryption, AutoCloseable {
     channel.pipeline().addLast(new AddressCheck(started(), config.trust()));
   }
 
-  /// Queues a handshake step, and drops it if the connection closes first. The limit on half-open
-  /// connections thus also bounds the queue and the TLS state that its steps keep alive.
+  /// Queues a handshake task, and drops it if the connection closes first. The limit on half-open
+  /// connections thus also bounds the queue and the TLS state that its tasks retain.
   private void runWhileOpen(Channel channel, Runnable step) {
     handshakes.execute(step);
     channel.closeFuture().addListener(future -> handshakes.remove(step));
@@ -113,7 +113,7 @@ public final class PeerTls implements PeerEncryption, AutoCloseable {
     started()
         .rejected(
             channel,
-            "the certificate of %s is not one of the member as which it is used, at %s"
+            "the certificate of %s does not match the member's peer hosts %s"
                 .formatted(certificate.get().getSubjectX500Principal(), String.join(", ", hosts)));
     return false;
   }

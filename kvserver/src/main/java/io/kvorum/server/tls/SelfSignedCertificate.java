@@ -22,8 +22,8 @@ import javax.security.auth.x500.X500Principal;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Makes a certificate that is signed with its own key (`--auto-tls`). Java has no public classes
-/// for this, so the certificate is put together here, as RFC 5280 defines it.
+/// Generates a self-signed certificate (`--auto-tls`). The JDK has no public API for this, so the
+/// certificate is encoded by hand according to RFC 5280.
 final class SelfSignedCertificate {
   private static final Logger log = LoggerFactory.getLogger(SelfSignedCertificate.class);
   private static final int DAYS_PER_YEAR = 365;
@@ -40,7 +40,7 @@ final class SelfSignedCertificate {
 
   private SelfSignedCertificate() {}
 
-  /// Makes the certificate and its key, unless both files exist.
+  /// Generates the certificate and key, unless both files exist.
   static void ensure(TlsConfig.KeyPair files, TlsConfig.SelfSigned wanted) throws IOException {
     if (Files.exists(files.certificate()) && Files.exists(files.key())) {
       return;
@@ -54,7 +54,7 @@ final class SelfSignedCertificate {
         Objects.requireNonNull(files.certificate().toAbsolutePath().getParent()));
     try {
       KeyPairGenerator keys = KeyPairGenerator.getInstance("EC");
-      // BoringSSL's clients do not accept signatures with the larger P-521.
+      // BoringSSL clients do not accept P-521 signatures.
       keys.initialize(new ECGenParameterSpec("secp256r1"));
       KeyPair pair = keys.generateKeyPair();
       PrivateFiles.writeString(files.key(), pem("PRIVATE KEY", pair.getPrivate().getEncoded()));
@@ -62,11 +62,11 @@ final class SelfSignedCertificate {
           files.certificate(),
           pem("CERTIFICATE", signed(pair, Der.sequence(Der.time(begin), Der.time(end)), wanted)));
     } catch (GeneralSecurityException e) {
-      throw new IOException("cannot make a certificate", e);
+      throw new IOException("cannot generate a certificate", e);
     }
   }
 
-  /// The certificate's content, followed by its signature.
+  /// Returns the TBSCertificate followed by its signature.
   private static byte[] signed(KeyPair pair, byte[] validity, TlsConfig.SelfSigned wanted)
       throws GeneralSecurityException {
     byte[] content =

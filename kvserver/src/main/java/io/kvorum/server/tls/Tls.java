@@ -37,20 +37,19 @@ import javax.net.ssl.SSLPeerUnverifiedException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// TLS on the connections of one side: of the clients, or of the other members (decision 27).
+/// TLS for either the client or the peer endpoint (decision 27).
 ///
-/// It reads the certificate files again every second. New connections use the new files, and open
-/// connections whose certificate is no longer accepted are closed. If new files cannot be used, the
-/// old ones stay in force. Safe for any thread.
+/// Polls the certificate files every second. After a reload, new connections use the new files, and
+/// open connections whose certificates are no longer trusted are closed. If the new files are
+/// invalid, the previous ones remain in use. Thread-safe.
 public final class Tls implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(Tls.class);
 
-  /// The time that a handshake may take.
   private static final Duration HANDSHAKE = Duration.ofSeconds(10);
 
   private static final long RENEWAL_MILLIS = 1_000;
 
-  /// The names in the certificate of the other end. The thread that makes the handshake reads them.
+  /// The names in the remote certificate, extracted by the handshake thread.
   private static final AttributeKey<CertificateNames> NAMES = AttributeKey.valueOf("names");
 
   private final Side side;
@@ -63,17 +62,17 @@ public final class Tls implements AutoCloseable {
   private volatile Credentials credentials;
   private volatile boolean hasUnusableFiles;
 
-  // Only the thread `certificates` uses these.
+  // Confined to the `certificates` thread.
   private Map<Path, ByteString> lastSeen = Map.of();
   private Optional<String> lastFailure = Optional.empty();
 
-  /// Whose connections are encrypted.
+  /// The endpoint being secured.
   public enum Side {
     CLIENT,
     PEER;
 
-    /// The protocols from which whoever connects can select one. Members select none when they
-    /// connect to each other.
+    /// Returns the ALPN protocols offered on this endpoint. Peer-to-peer connections do not
+    /// negotiate one.
     List<String> protocols() {
       return switch (this) {
         case CLIENT -> List.of(ApplicationProtocolNames.HTTP_2, ApplicationProtocolNames.HTTP_1_1);
@@ -87,7 +86,7 @@ public final class Tls implements AutoCloseable {
     }
   }
 
-  /// The certificates that the other end of an open connection has presented.
+  /// The certificate chain presented by the remote end of an open connection.
   @SuppressWarnings("ArrayRecordComponent") // never compared
   private record Identified(X509Certificate[] chain, Presenter presenter) {}
 
@@ -104,14 +103,15 @@ public final class Tls implements AutoCloseable {
             this::renew, RENEWAL_MILLIS, RENEWAL_MILLIS, TimeUnit.MILLISECONDS);
   }
 
-  /// Reads the certificates, and makes them first if the member has to do that itself.
+  /// Loads the certificates, generating them first if auto-TLS is enabled.
   ///
-  /// @throws IOException if they cannot be used; the message says which file is wrong
+  /// @throws IOException if the certificates are invalid; the message names the file
   public static Tls start(Side side, TlsConfig config) throws IOException {
     return new Tls(side, config, side.protocols());
   }
 
-  /// Like [#start] for clients, but ALPN selects HTTP/2 only if a client offers nothing else.
+  /// Like [#start] for the client endpoint, but ALPN selects HTTP/2 only if the client offers
+  /// nothing else.
   public static Tls startPreferringHttp1(TlsConfig config) throws IOException {
     return new Tls(Side.CLIENT, config, Side.CLIENT.protocols().reversed());
   }
@@ -134,15 +134,15 @@ public final class Tls implements AutoCloseable {
     }
   }
 
-  /// Returns the first handler of a connection that this member has accepted.
+  /// Returns the first pipeline handler for an inbound connection.
   ///
-  /// @param handshakes signs and checks certificates, which takes up to milliseconds
+  /// @param handshakes runs handshake cryptography, which can take milliseconds
   public ChannelHandler accepting(Executor handshakes) {
     return new HandshakeOrPlainText(this, handshakes);
   }
 
-  /// Returns the first handler of a connection that this member opens. The other end must have a
-  /// certificate for `host`.
+  /// Returns the first pipeline handler for an outbound connection. The server's certificate must
+  /// be valid for `host`.
   ChannelHandler dialling(Channel channel, String host, int port, Executor handshakes) {
     Credentials used = credentials;
     return watched(
@@ -163,7 +163,7 @@ public final class Tls implements AutoCloseable {
         .newHandler(channel.alloc(), host, 0);
   }
 
-  /// Returns the handler that makes the handshake of an accepted connection.
+  /// Returns the `SslHandler` for an inbound connection.
   SslHandler handshake(Channel channel, Executor handshakes) {
     Credentials used = credentials;
     String host =
@@ -198,8 +198,8 @@ public final class Tls implements AutoCloseable {
               fallback.onFailure(host, done.cause(), System.nanoTime());
               if (presenter == Presenter.CLIENT) {
                 rejected(channel, reasonOf(done.cause()));
-              } else if (channel.isRegistered()) { // else it was never connected
-                // The next handlers report it, and learn of the reason before the end.
+              } else if (channel.isRegistered()) { // otherwise it never connected
+                // Downstream handlers report the error, and must see it before the channel closes.
                 channel.pipeline().fireExceptionCaught(new IOException(reasonOf(done.cause())));
               }
             });
@@ -209,7 +209,7 @@ public final class Tls implements AutoCloseable {
   private static String reasonOf(Throwable failure) {
     for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
       if (cause instanceof CertificateException) {
-        return String.valueOf(cause.getMessage()); // of CertificateRule
+        return String.valueOf(cause.getMessage()); // thrown by our trust manager
       }
       if (cause instanceof ClosedChannelException) {
         return "the connection was closed during the TLS handshake";
@@ -225,7 +225,7 @@ public final class Tls implements AutoCloseable {
       channel.attr(NAMES).set(used.rule().namesOf(other.chain()));
       identified.put(channel, other);
       channel.closeFuture().addListener(future -> identified.remove(channel));
-      if (credentials != used) { // the renewal may have looked for open connections already
+      if (credentials != used) { // a concurrent reload may have missed this connection
         closeUnlessAccepted(channel, other);
       }
     }
@@ -240,16 +240,16 @@ public final class Tls implements AutoCloseable {
     }
   }
 
-  /// Returns the certificate with which the other end of a connection has identified itself; empty
-  /// if it presented none, or the connection is not encrypted.
+  /// Returns the remote end's certificate, or empty if it presented none or the connection is
+  /// plaintext.
   public static Optional<X509Certificate> presentedOn(Channel channel) {
     SslHandler handler = channel.pipeline().get(SslHandler.class);
     return handler == null ? Optional.empty() : Arrays.stream(chainOf(handler)).findFirst();
   }
 
-  /// Returns the common name in the certificate with which a client has identified itself, which
-  /// may be an empty text. There is nothing if it presented none, or if this member cannot check
-  /// any, because it has made its own (`--auto-tls`).
+  /// Returns the common name of the client certificate, which can be an empty string. Returns empty
+  /// if the client presented none, or if this member cannot verify certificates because it uses
+  /// `--auto-tls`.
   public Optional<String> commonNameOn(Channel channel) {
     return config.selfSigned().isPresent()
         ? Optional.empty()
@@ -257,9 +257,9 @@ public final class Tls implements AutoCloseable {
             .map(names -> names.commonName().orElse(""));
   }
 
-  /// Counts and logs a connection that was closed because of what it presented.
+  /// Counts and logs a connection rejected for its handshake or certificate.
   ///
-  /// @param reason completes the log line
+  /// @param reason the error to log
   public void rejected(Channel channel, String reason) {
     rejectedConnections.incrementAndGet();
     log.atWarn()
@@ -272,18 +272,18 @@ public final class Tls implements AutoCloseable {
             });
   }
 
-  /// Reads the files again. Runs on the thread `certificates`.
+  /// Reloads the files. Runs on the `certificates` thread.
   private void renew() {
     try {
       Map<Path, ByteString> files = Credentials.read(config);
-      boolean isSettled = files.equals(lastSeen); // whoever replaces several files needs a moment
+      boolean isSettled = files.equals(lastSeen); // replacing several files is not atomic
       lastSeen = files;
       if (isSettled && !credentials.areFrom(files)) {
         credentials = Credentials.of(files, config, protocols);
         log.atInfo()
             .addKeyValue("endpoint", side)
             .addKeyValue("expiry", credentials.expiry().map(Instant::toString).orElse("none"))
-            .log("certificates were renewed");
+            .log("reloaded certificates");
         identified.forEach(this::closeUnlessAccepted);
       }
       if (isSettled) {
@@ -302,11 +302,11 @@ public final class Tls implements AutoCloseable {
       log.atError()
           .addKeyValue("endpoint", side)
           .addKeyValue("error", reason)
-          .log("cannot use the new certificates; the old ones stay in force");
+          .log("cannot use the new certificates; keeping the previous ones");
     }
   }
 
-  /// Closes the connection below HTTP/2, which would first wait until all streams have ended.
+  /// Closes the connection below the HTTP/2 handler, which would wait for open streams to finish.
   private void closeUnlessAccepted(Channel channel, Identified other) {
     ChannelHandlerContext encryption = channel.pipeline().context(SslHandler.class);
     if (encryption != null && !credentials.rule().stillAccepts(other.chain(), other.presenter())) {
@@ -319,8 +319,8 @@ public final class Tls implements AutoCloseable {
     return side;
   }
 
-  /// Returns in how many days the first certificate of this member expires, or infinity if it has
-  /// none.
+  /// Returns the days until the earliest expiry among this member's certificates, or infinity if it
+  /// has none.
   public double daysUntilExpiry() {
     return credentials
         .expiry()
@@ -328,17 +328,18 @@ public final class Tls implements AutoCloseable {
         .orElse(Double.POSITIVE_INFINITY);
   }
 
-  /// Whether the files cannot be used as they are now, so that older certificates stay in force.
+  /// Returns whether the current files are invalid, so that the previous certificates remain in
+  /// use.
   public boolean hasUnusableFiles() {
     return hasUnusableFiles;
   }
 
-  /// Returns how many connections were closed because of what they presented.
+  /// Returns the number of connections rejected for their handshake or certificate.
   public long rejectedConnections() {
     return rejectedConnections.get();
   }
 
-  /// Stops renewals. Open connections can still be used.
+  /// Stops reloading certificates. Open connections remain usable.
   @Override
   public void close() {
     renewals.shutdownNow();

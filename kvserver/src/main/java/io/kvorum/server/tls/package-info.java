@@ -1,8 +1,8 @@
-/// TLS on the connections of clients and of other members.
+/// TLS for client and peer connections.
 ///
-/// [Tls] encrypts the connections of one side. It uses the current [Credentials], which are read
-/// again when their files change. [CertificateRule] decides whose certificates are accepted.
-/// [PeerTls] also checks for which member a certificate may speak.
+/// [Tls] secures either the client or the peer endpoint. It uses the current [Credentials], which
+/// are reloaded when their files change. [CertificateRule] decides which certificates to trust.
+/// [PeerTls] also verifies that a certificate matches the member that presents it.
 ///
 /// `PeerTls → Tls → Credentials → CertificateRule → CertificateNames`
 @NullMarked

@@ -7,16 +7,15 @@ import io.kvorum.server.watch.WatchAnswers.Position;
 import java.util.ArrayDeque;
 import java.util.List;
 
-/// Sends the events of a large revision to one watcher. It reads the next events while the client
-/// takes the previous ones.
+/// Streams the events of a large revision to one watcher, reading the next batch while the previous
+/// one is being written.
 ///
 /// ```
-/// one response    length of all │ head │ events │ events │ …
+/// one response    total length │ head │ events │ events │ …
 /// or fragments    length │ head │ events    length │ head │ events    …
 /// ```
 ///
-/// Nothing else may be sent on the call until all events have been sent. Owned by the event loop of
-/// the call.
+/// Nothing else may be sent on the call until it finishes. Confined to the call's event loop.
 final class ManyEventsAnswer {
   private final WatchMessage.ManyEvents message;
   private final WatchAnswers answers;
@@ -43,14 +42,14 @@ final class ManyEventsAnswer {
     this.unreadEvents = message.events().count();
   }
 
-  /// Starts to send the events. The caller must have sent the frames that [WatchAnswers#frames]
+  /// Starts sending the events. The caller must first send the frames that [WatchAnswers#frames]
   /// returns for the message.
   void begin() {
     writes.begin(message.events().elementBytes());
     goOn();
   }
 
-  /// Releases the events, because the call has ended.
+  /// Releases the events after the call has closed.
   void abandon() {
     writes.end();
     message.events().close();

@@ -6,40 +6,40 @@ import java.time.Duration;
 import java.util.concurrent.Future;
 import org.jspecify.annotations.Nullable;
 
-/// Writes the events of large revisions to one watch call, as fast as the client takes them. If the
-/// client is too slow, the call is reset. Owned by the event loop of the call.
+/// Writes the events of large revisions to a watch call, subject to flow control, and resets the
+/// call if the client is too slow. Confined to the call's event loop.
 final class PacedWrites {
   private final CallStream body;
   private final Runnable cutOff;
   private final Patience patience;
 
-  // Set while something is being written.
+  // Set while a write is in progress.
   private @Nullable Future<?> deadline;
   private @Nullable Future<?> nextTaken;
 
-  /// How slow a client may be.
+  /// The thresholds for disconnecting a slow consumer.
   ///
-  /// @param pause the longest time in which the client may take nothing
-  /// @param minBytesPerSecond the lowest average rate. A revision may take as long as its events
-  ///   need at this rate, and one pause more
+  /// @param pause the maximum time without progress
+  /// @param minBytesPerSecond the minimum average rate. A revision must be sent within its transfer
+  ///   time at this rate, plus `pause`
   record Patience(Duration pause, long minBytesPerSecond) {
     static final Patience USUAL = new Patience(Duration.ofSeconds(30), 64 << 10);
   }
 
-  /// Writes to the call that the current thread is opening.
+  /// Creates a writer for the call being opened on the current thread.
   PacedWrites(Patience patience) {
     this.body = CallResets.streamOfCurrentCall().orElseThrow();
     this.cutOff = CallResets.cutOffOfCurrentCall();
     this.patience = patience;
   }
 
-  /// Starts the time limit for a revision whose events have `bytes` in all.
+  /// Starts the deadline for a revision whose events total `bytes`.
   void begin(long bytes) {
     Duration longest = patience.pause().plusSeconds(bytes / patience.minBytesPerSecond());
     deadline = body.after(longest, cutOff);
   }
 
-  /// Writes the next events and runs `taken` when the client has taken them.
+  /// Writes the next events and runs `taken` when the write completes.
   void write(byte[] some, Runnable taken) {
     Future<?> limit = body.after(patience.pause(), cutOff);
     nextTaken = limit;
@@ -49,10 +49,10 @@ final class PacedWrites {
           limit.cancel(false);
           taken.run();
         },
-        () -> {}); // nothing to do: the call is notified, too
+        () -> {}); // the call is notified separately
   }
 
-  /// Cancels the time limits, because everything is written or the call has ended.
+  /// Cancels the timeouts, once all events are written or the call has closed.
   void end() {
     if (deadline != null) {
       deadline.cancel(false);

@@ -8,9 +8,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.DoubleSupplier;
 import org.jspecify.annotations.Nullable;
 
-/// Starts the timers of periodic progress notices, one per watch stream (spec/api.md §3.3). The
-/// period is the configured interval plus a random part of up to a tenth, so that streams that were
-/// opened together do not send their notices together.
+/// Schedules periodic progress notifications, with one timer per watch stream (spec/api.md §3.3).
+/// Up to 10% jitter is added to the configured interval, so that streams opened together do not
+/// fire together.
 public final class ProgressTimers {
   private static final double MAX_JITTER = 0.1;
 
@@ -18,16 +18,15 @@ public final class ProgressTimers {
   private final DoubleSupplier jitter;
   private final Duration interval;
 
-  /// @param timer only passes tasks to event loops; it should remove cancelled tasks
-  /// @param jitter returns a random number in [0, 1); called by any thread
+  /// @param timer only dispatches tasks to event loops; should remove canceled tasks
+  /// @param jitter returns a random number in [0, 1); can be called from any thread
   public ProgressTimers(ScheduledExecutorService timer, DoubleSupplier jitter, Duration interval) {
     this.timer = timer;
     this.jitter = jitter;
     this.interval = interval;
   }
 
-  /// Runs `tick` periodically on `loop` until the result is stopped. The caller must be on that
-  /// event loop.
+  /// Runs `tick` periodically on `loop` until stopped. Must be called on that event loop.
   Ticking start(Executor loop, Runnable tick) {
     long nanos = (long) (interval.toNanos() * (1 + MAX_JITTER * jitter.getAsDouble()));
     Ticking ticking = new Ticking(loop, tick, nanos);
@@ -35,13 +34,13 @@ public final class ProgressTimers {
     return ticking;
   }
 
-  /// The timer of one stream. Owned by the event loop of the stream.
+  /// One stream's timer. Confined to the stream's event loop.
   final class Ticking {
     private final Executor loop;
     private final Runnable tick;
     private final long periodNanos;
 
-    // Null after the timer was stopped.
+    // Null once stopped.
     private @Nullable Future<?> next;
 
     private Ticking(Executor loop, Runnable tick, long periodNanos) {
@@ -54,8 +53,7 @@ public final class ProgressTimers {
       next = timer.schedule(() -> loop.execute(this::fire), periodNanos, TimeUnit.NANOSECONDS);
     }
 
-    /// Runs the task and only then schedules the next tick, so ticks do not pile up on a busy event
-    /// loop.
+    /// Reschedules only after running the task, so that ticks do not pile up on a busy event loop.
     private void fire() {
       if (next != null) {
         tick.run();

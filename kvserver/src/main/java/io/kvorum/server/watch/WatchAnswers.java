@@ -11,24 +11,25 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
 
-/// Encodes the messages of a watch stream as responses of the watch API (spec/api.md §3.3).
+/// Encodes watch stream messages as `WatchResponse`s (spec/api.md §3.3).
 final class WatchAnswers {
-  /// The watch id in responses that concern no watcher: refused creates, and progress of the whole
-  /// stream.
+  /// The watch ID for responses not tied to a watcher: rejected create requests and stream-wide
+  /// progress.
   private static final long NO_WATCHER = -1;
 
   private final ResponseHeaders headers;
   private final int fragmentBytes;
 
-  /// @param fragmentBytes a response of this size or more is split for watchers that allow it
+  /// @param fragmentBytes the size at which a response is split, for watchers that allow
+  ///   fragmentation
   WatchAnswers(ResponseHeaders headers, int fragmentBytes) {
     this.headers = headers;
     this.fragmentBytes = fragmentBytes;
   }
 
-  /// Returns the responses for one message. No other response may be sent between them. For
-  /// [WatchMessage.ManyEvents] the result is only the beginning of the response, or empty if the
-  /// events are sent as fragments. [#parts] returns the rest.
+  /// Returns the responses for one message, which must be sent back to back. For
+  /// [WatchMessage.ManyEvents], returns only the response prefix, or nothing if the events are
+  /// fragmented; [#parts] returns the rest.
   List<WatchFrame> frames(WatchMessage message) {
     return switch (message) {
       case WatchMessage.Created(long id, long revision) ->
@@ -69,7 +70,7 @@ final class WatchAnswers {
     };
   }
 
-  /// Returns the next events of a large revision, as a continuation of the response that has begun,
+  /// Encodes the next events of a large revision, either as a continuation of the current response
   /// or as fragments.
   List<WatchFrame> parts(
       WatchMessage.ManyEvents message, List<WatchEvent> next, Position position) {
@@ -100,8 +101,8 @@ final class WatchAnswers {
     };
   }
 
-  /// Splits events into fragments as etcd does. A fragment takes events as long as it stays below
-  /// the limit, but at least one.
+  /// Splits events into fragments as etcd does. Each fragment has at least one event, and as many
+  /// more as fit below the limit.
   ///
   /// @param last the position of the last fragment
   private List<WatchFrame> fragments(

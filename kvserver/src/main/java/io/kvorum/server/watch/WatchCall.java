@@ -23,14 +23,14 @@ import java.util.TreeSet;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
-/// One watch call. It passes the requests of the client to a [WatchStream], and sends the messages
-/// of that stream to the client, as long as the client may see them.
+/// A single watch call. Forwards client requests to a [WatchStream], and forwards the stream's
+/// messages to the client as long as it is authorized to see them.
 ///
-/// The next request is read only while the client takes responses. This bounds how many responses
-/// wait for a slow client or for the end of a [ManyEventsAnswer]. The call stays open after the
-/// client has half-closed it. Owned by the event loop of the call.
+/// The next request is read only while the call is writable, which bounds the responses queued
+/// behind a slow consumer or a [ManyEventsAnswer]. The call stays open after the client
+/// half-closes. Confined to the call's event loop.
 final class WatchCall extends ServerCall.Listener<WatchRequest> implements WatchSink {
-  /// The heap that a watch stream takes, in addition to its call and its watchers.
+  /// The heap overhead of a watch stream, excluding its call and watchers.
   private static final int STREAM_BYTES = 1_536;
 
   /// Only etcd's Go client sends this header.
@@ -51,7 +51,7 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> implements Watch
   private final Set<Long> ending = new TreeSet<>(); // watchers that have missed an event
   private @Nullable ManyEventsAnswer sending; // null unless a large revision is being sent
   private @Nullable Status reauthentication; // null unless the credentials have become invalid
-  private @Nullable AuthState authorizedAt; // null until the watchers are first checked again
+  private @Nullable AuthState authorizedAt; // null until the first reauthorization
   private long chargedBytes;
   private boolean readWhenReady;
   private boolean ended;
@@ -108,13 +108,13 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> implements Watch
     }
   }
 
-  /// Denies a create request, unless the client has to open a new stream anyway. It then sends the
-  /// request again, whereas a denied watcher is lost for good.
+  /// Denies a create request, unless the client has to reopen the stream anyway. Clients resend the
+  /// request on the new stream, but never retry a denied watcher.
   private void reject(AuthRefusal refusal) {
     Optional<Status> retryable = GrpcErrors.reauthenticationStatus(GrpcErrors.statusOf(refusal));
     if (refusal == AuthRefusal.OLD_REVISION && isGoClient && reader.hasJustIssuedToken()) {
-      // The Go client authenticates before each stream, and an auth change has overtaken it. The
-      // token's age bounds the retries of a client that cannot get another one.
+      // The Go client authenticates before each stream, so this token raced with an auth change.
+      // The age check bounds the retries of a client that cannot get a new token.
       reauthentication = retryable.orElseThrow();
       closeForReauthentication();
     } else if (retryable.isPresent()) {
@@ -135,13 +135,13 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> implements Watch
     return GrpcErrors.inGo(GrpcErrors.statusOf(refusal));
   }
 
-  /// Ends the watchers whose ranges the client may no longer read, although they have no new
-  /// events. Any thread may call this method.
+  /// Cancels watchers whose ranges the client can no longer read, even if they are idle. Can be
+  /// called from any thread.
   void judgeAgain() {
     loop.execute(this::reauthorizeWatchers);
   }
 
-  /// Checks all watchers, but only once per auth state, because a client can trigger this.
+  /// Checks all watchers, at most once per auth state because clients can trigger this.
   private void reauthorizeWatchers() {
     AuthState state = service.access.state();
     if (!ended && !state.equals(authorizedAt)) {
@@ -150,9 +150,9 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> implements Watch
     }
   }
 
-  /// Returns the reason with which to cancel a watcher that is no longer authorized. If the client
-  /// only has to authenticate again, this closes the stream instead: clients resume the watchers of
-  /// a closed stream, but never a canceled watcher.
+  /// Returns the cancel reason for a watcher that is no longer authorized. If the client only needs
+  /// to reauthenticate, closes the stream instead: clients resume the watchers of a closed stream,
+  /// but never a canceled watcher.
   private Optional<String> cancelReason(AuthRefusal refusal) {
     Optional<Status> retryable = GrpcErrors.reauthenticationStatus(GrpcErrors.statusOf(refusal));
     if (retryable.isEmpty()) {
@@ -163,7 +163,7 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> implements Watch
     return Optional.empty();
   }
 
-  /// A large revision that is partly sent is completed first, so that no message is cut off.
+  /// Deferred while a large revision is being sent, so that no message is truncated.
   private void closeForReauthentication() {
     if (reauthentication != null && sending == null && !ended) {
       fail(reauthentication);
@@ -252,7 +252,8 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> implements Watch
     }
   }
 
-  /// Whether a message has events that the client may not see, or says that he has got them.
+  /// Returns whether a message contains events that the client cannot see, or reports progress past
+  /// them.
   private boolean isForbidden(WatchMessage message) {
     return switch (message) {
       case WatchMessage.Events events -> isForbidden(events.to().watchId());
@@ -279,8 +280,8 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> implements Watch
     };
   }
 
-  /// Whether the client may not see the events of a watcher. The first event that he may not see
-  /// ends the watcher, even if he gets the right back at once: nothing may follow a gap.
+  /// Returns whether the client is denied a watcher's events. The first denied event cancels the
+  /// watcher, even if the permission is restored immediately, because no event may follow a gap.
   private boolean isForbidden(long watchId) {
     if (!ending.isEmpty() && ending.contains(watchId)) {
       return true;
@@ -290,7 +291,7 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> implements Watch
     }
     Optional<KeyRange> range = stream.rangeOf(watchId);
     if (range.isEmpty()) {
-      return true; // the watcher has ended while this message waited
+      return true; // the watcher was canceled while this message was queued
     }
     Optional<AuthRefusal> refusal = reader.refusalToGoOn(range.get());
     if (refusal.isPresent()) {

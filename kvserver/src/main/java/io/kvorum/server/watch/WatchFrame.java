@@ -16,17 +16,16 @@ import java.io.UncheckedIOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// One encoded `WatchResponse`. It shares the encoded bytes of its events with all other responses
-/// that contain them. These bytes are copied only once, into the transport's buffer. Used by one
-/// thread.
+/// An encoded `WatchResponse`. The encoded events are shared with every other response that
+/// contains them, and are copied only once, into the transport's buffer. Not thread-safe.
 ///
 /// ```
-/// head                                    the response without events, as protobuf encodes it
+/// head                                    the protobuf-encoded response, without events
 /// per event:  5a  varint length  body  [previous]
 /// ```
 final class WatchFrame extends InputStream
     implements KnownLength, Drainable, CallStream.PartialMessage {
-  /// The size of the largest gRPC message.
+  /// The maximum gRPC message size.
   static final int MAX_BYTES = Integer.MAX_VALUE;
 
   /// Field 11, length-delimited.
@@ -62,9 +61,8 @@ final class WatchFrame extends InputStream
     return new WatchFrame(head, List.of(), false);
   }
 
-  /// Returns the beginning of a response whose events are written directly to the HTTP/2 stream.
-  /// This frame tells gRPC the length of the whole response, including its events, but contains
-  /// only the head.
+  /// Returns the prefix of a response whose events are written directly to the HTTP/2 stream. The
+  /// frame reports the full response length to gRPC but contains only the head.
   static WatchFrame beginning(ByteString head, WatchMessage.ManyEvents message) {
     return new WatchFrame(
         head,
@@ -74,7 +72,7 @@ final class WatchFrame extends InputStream
         keyValues(message.events().count(), message.to().withPrevious()));
   }
 
-  /// Returns the beginning of this response. The caller must write [#elements()] after it.
+  /// Returns the prefix of this response. The caller must write [#elements()] after it.
   WatchFrame beginning() {
     return new WatchFrame(
         head, List.of(), false, sizeBytes, keyValues(events.size(), withPrevious));
@@ -89,12 +87,12 @@ final class WatchFrame extends InputStream
     return pendingKeyValues;
   }
 
-  /// The size of the whole response. It can be sent only if this is at most [#MAX_BYTES].
+  /// Returns the size of the full response, which cannot be sent if it exceeds [#MAX_BYTES].
   long sizeBytes() {
     return sizeBytes;
   }
 
-  /// Returns how many bytes the events take in a response.
+  /// Returns the encoded size of the events.
   private static long elementBytes(List<WatchEvent> events, boolean withPrevious) {
     long bytes = 0;
     for (WatchEvent event : events) {
@@ -103,12 +101,12 @@ final class WatchFrame extends InputStream
     return bytes;
   }
 
-  /// Returns the events, encoded as in a response.
+  /// Returns the events in wire format.
   byte[] elements() {
     try {
       return encodedEvents();
     } catch (IOException e) {
-      throw new UncheckedIOException("writing to an array does no I/O", e);
+      throw new UncheckedIOException("writing to memory failed", e);
     }
   }
 

@@ -8,14 +8,14 @@ import io.kvorum.proto.etcd.WatchCreateRequest;
 import java.util.EnumSet;
 import java.util.Set;
 
-/// Translates create requests of the watch API (`rpc.proto`). A zero with a special meaning becomes
-/// a case of its own type.
+/// Converts watch create requests (`rpc.proto`) to the store's types, replacing zero sentinels with
+/// explicit cases.
 public final class WatchRequests {
   private static final ByteString SMALLEST_KEY = ByteString.copyFrom(new byte[] {0});
 
   private WatchRequests() {}
 
-  /// Returns the request in the terms of the store.
+  /// Converts a create request.
   public static WatchCreate create(WatchCreateRequest request) {
     return new WatchCreate(
         request.getWatchId() == 0
@@ -28,7 +28,7 @@ public final class WatchRequests {
         options(request));
   }
 
-  /// Copies the bounds. As slices, they would keep the whole request in memory.
+  /// Copies the bounds, because slices would retain the entire request.
   private static KeyRange range(WatchCreateRequest request) {
     ByteString key = request.getKey().isEmpty() ? SMALLEST_KEY : request.getKey();
     return KeyRange.of(copy(key), copy(request.getRangeEnd()));

@@ -22,11 +22,11 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
 
-/// Serves etcd's Watch API (spec/api.md §3.3). The [WatchHub] serves each call on the event loop of
-/// its connection.
+/// Implements etcd's Watch API (spec/api.md §3.3). The [WatchHub] serves each call on its
+/// connection's event loop.
 ///
-/// The service does not extend the generated base class, because it sends responses that share the
-/// encoded bytes of their events ([WatchFrame]).
+/// Does not extend the generated base class, because its responses share pre-encoded events
+/// ([WatchFrame]).
 public final class WatchService implements BindableService {
   private static final MethodDescriptor<WatchRequest, WatchFrame> WATCH =
       WatchGrpc.getWatchMethod().toBuilder(
@@ -41,12 +41,12 @@ public final class WatchService implements BindableService {
   final AccessControl access;
   private final EventLoops loops;
   private final Set<WatchCall> open = ConcurrentHashMap.newKeySet();
-  private Optional<AuthState> judgedBy = Optional.empty(); // owned by the thread that ticks
+  private Optional<AuthState> judgedBy = Optional.empty(); // confined to the tick thread
 
-  /// How responses are sent.
+  /// Options for sending responses.
   ///
   /// @param fragmentBytes see [WatchAnswers]
-  /// @param budget the memory for the large responses of all calls
+  /// @param budget the memory shared by the large responses of all calls
   public record Sending(int fragmentBytes, PacedWrites.Patience patience, ReadBudget budget) {
     public static Sending of(MemberConfig.Requests requests, LongSupplier nanoClock) {
       return new Sending(
@@ -95,8 +95,8 @@ public final class WatchService implements BindableService {
     open.remove(call);
   }
 
-  /// Ends the watchers whose clients have lost the right to read their keys, and the calls that
-  /// keep others waiting for memory. Called a few times per second, by one thread.
+  /// Cancels watchers whose clients have lost read permission, and preempts calls that starve
+  /// others of memory. Called a few times per second, from a single thread.
   public void tick() {
     budget.tick();
     Optional<AuthState> now = Optional.of(access.state());
@@ -106,7 +106,7 @@ public final class WatchService implements BindableService {
     }
   }
 
-  /// Passes frames on as they are, because they are already encoded.
+  /// Passes frames through, since they are already encoded.
   private static final class FrameMarshaller implements MethodDescriptor.Marshaller<WatchFrame> {
     @Override
     public InputStream stream(WatchFrame frame) {
@@ -115,7 +115,7 @@ public final class WatchService implements BindableService {
 
     @Override
     public WatchFrame parse(InputStream stream) {
-      throw new UnsupportedOperationException("a server reads no responses");
+      throw new UnsupportedOperationException("a server does not parse responses");
     }
   }
 }

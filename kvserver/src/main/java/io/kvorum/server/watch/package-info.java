@@ -1,7 +1,7 @@
-/// Serves watches. [WatchService] creates a [WatchCall] for each call, which connects the client
-/// with a stream of the store's `WatchHub`. [WatchAnswers] encodes the responses.
-/// [ManyEventsAnswer] sends the events of a large revision piece by piece. `ResponseMemory` limits
-/// what waits for clients that read slowly.
+/// Implements the Watch service. [WatchService] creates a [WatchCall] per call, which connects the
+/// client to a stream of the store's `WatchHub`. [WatchAnswers] encodes responses,
+/// [ManyEventsAnswer] streams the events of a large revision in chunks, and `ResponseMemory` bounds
+/// the memory buffered for slow consumers.
 @NullMarked
 package io.kvorum.server.watch;
 

@@ -163,8 +163,8 @@ class ReadBudgetTest {
         .containsExactly("whole granted", "more refused NeverFits[bytes=101, limitBytes=100]");
   }
 
-  /// An answer of 1,000 bytes may hold memory for 130 s: 30 s of grace, and 100 s at 10 bytes per
-  /// second.
+  /// A 1,000-byte response can hold memory for 130 s: a 30 s grace period plus 100 s at 10 bytes
+  /// per second.
   @Test
   void threeAnswersInSlices_requested_thirdWaitsForTheFirstTwo() {
     for (String name : List.of("first", "second", "third")) {
@@ -205,7 +205,7 @@ class ReadBudgetTest {
     assertThat(budget.waitingCount()).isEqualTo(1);
   }
 
-  /// The small answer fits as soon as the large one before it has been refused.
+  /// The small response fits as soon as the large one ahead of it is rejected.
   @Test
   void waitingRequest_previousOneTimesOut_isGranted() {
     reserve("holder", 60);
@@ -245,7 +245,7 @@ class ReadBudgetTest {
     assertThat(budget.reservedBytes()).isEqualTo(50);
   }
 
-  /// An answer of 100 bytes may hold memory for 40 s: 30 s of grace, and 10 s at 10 bytes per
+  /// A 100-byte response can hold memory for 40 s: a 30 s grace period plus 10 s at 10 bytes per
   /// second.
   @Test
   void heldReservation_graceAndSendingTimePass_isOverdue() {

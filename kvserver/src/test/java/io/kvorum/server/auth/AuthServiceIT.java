@@ -39,8 +39,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// spec/api.md §3.7: what clients see of users and roles, and what of their requests gets into the
-/// log.
+/// Tests the Auth service (spec/api.md §3.7): what clients can see of users and roles, and what is
+/// written to the Raft log.
 class AuthServiceIT {
   private static final Passwords PASSWORDS = new Passwords(Runnable::run, 4);
 
@@ -59,7 +59,7 @@ class AuthServiceIT {
     served.close();
   }
 
-  /// Turns access control on. Alice has the password `letmein`.
+  /// Enables auth. Alice's password is `letmein`.
   private void turnOn() throws Exception {
     ByteString hash = PASSWORDS.hash("letmein", () -> false).get();
     served.apply(
@@ -134,7 +134,7 @@ class AuthServiceIT {
         .containsExactly(Status.Code.UNKNOWN, "bcrypt: password length exceeds 72 bytes");
   }
 
-  /// Nobody may make the member hash passwords who may not add users.
+  /// Only callers allowed to add users can trigger password hashing.
   @Test
   void userAddedBySomebodyElseThanRoot_isRefusedBeforeItsPasswordIsHashed() throws Exception {
     turnOn();

@@ -29,7 +29,7 @@ class SignedTokensTest {
   private static final Duration LIFE = Duration.ofMinutes(5);
   private static final long NOW = 1_900_000_000;
 
-  /// Shared by all tests, because it takes seconds to make an RSA key.
+  /// Shared by all tests, because generating an RSA key is slow.
   private static final KeyPair RSA = generated("RSA");
 
   private static final KeyPair OTHER_RSA = generated("RSA");
@@ -54,7 +54,7 @@ class SignedTokensTest {
 
     assertThat(issuer.owner(token, 9)).contains(ALICE);
     assertThat(checker.owner(token, 9)).contains(ALICE);
-    assertThat(checker.issue(ALICE)).as("a member that can only check").isEmpty();
+    assertThat(checker.issue(ALICE)).as("a verify-only member").isEmpty();
     assertThat(checker.owner(changed(token), 9)).isEmpty();
     assertThat(start(algorithm, Optional.empty(), Optional.of(otherKey(algorithm))).owner(token, 9))
         .isEmpty();
@@ -97,7 +97,7 @@ class SignedTokensTest {
             "{\"username\":\"alice\",\"revision\":7,\"exp\":%d}".formatted(NOW + LIFE.toSeconds()));
   }
 
-  /// etcd accepts short secrets, and sorts the claims.
+  /// etcd accepts short secrets and sorts the claims.
   @Test
   void tokenOfEtcd_signedWithAShortSecret_belongsToItsUser() throws Exception {
     String text =
@@ -129,8 +129,8 @@ class SignedTokensTest {
     assertThat(tokens.owner(token, 9)).isEmpty();
   }
 
-  /// Whoever could choose the algorithm could sign with the public key as if it were a secret, or
-  /// not at all.
+  /// An attacker who could choose the algorithm could use the public key as an HMAC secret, or omit
+  /// the signature.
   @Test
   void tokensThatNameAnotherAlgorithm_checked_belongToNobody() throws Exception {
     Path secret = secret("one");
@@ -166,7 +166,7 @@ class SignedTokensTest {
         .isInstanceOf(IOException.class)
         .hasMessageContaining("ES384");
     assertThatThrownBy(() -> start("ES256", otherPublic, Optional.empty()))
-        .as("only to check tokens")
+        .as("verify-only")
         .isInstanceOf(IOException.class);
     assertThatThrownBy(() -> start("RS256", Optional.empty(), Optional.empty()))
         .hasMessageContaining("missing key data");
@@ -212,7 +212,7 @@ class SignedTokensTest {
     return Files.writeString(Files.createTempFile(directory, "key", ".pem"), pem);
   }
 
-  /// Returns a token whose claims differ in one letter.
+  /// Returns the token with one character of its claims changed.
   private static String changed(String token) {
     int at = token.indexOf('.') + 20;
     char other = token.charAt(at) == 'a' ? 'b' : 'a';

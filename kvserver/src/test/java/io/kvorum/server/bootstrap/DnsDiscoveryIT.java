@@ -19,7 +19,7 @@ import javax.naming.NameNotFoundException;
 import javax.naming.NamingException;
 import org.junit.jupiter.api.Test;
 
-/// The member `a` at 127.0.0.1:2380 looks for its cluster.
+/// Tests DNS discovery for member `a` at 127.0.0.1:2380.
 class DnsDiscoveryIT {
   private static final String PLAIN = "_etcd-server._tcp.example.com";
   private static final String ENCRYPTED = "_etcd-server-ssl._tcp.example.com";

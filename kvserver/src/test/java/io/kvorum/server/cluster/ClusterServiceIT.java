@@ -35,7 +35,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// spec/api.md §3.5: changes of the membership, and what learners serve.
+/// Tests membership changes and the requests that learners serve (spec/api.md §3.5).
 class ClusterServiceIT {
   private static final String URL = "http://10.0.0.9:2380";
 
@@ -84,7 +84,7 @@ class ClusterServiceIT {
     assertThat(answer.getMembersList()).isEqualTo(ServedStore.MEMBERS);
   }
 
-  /// The list is as new as the users who may see it.
+  /// The member list must be authorized against equally recent auth state.
   @Test
   void members_accessControlTurnedOnWhileTheyAreListed_areNotShownToEverybody() {
     served.applyBeforeReads = () -> served.apply(new AuthRecords()::store);

@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/// The first row of spec/operations.md §5.1.
+/// Tests the first row of spec/operations.md §5.1.
 class InitialClusterTest {
   private static final String OWN = "http://10.0.0.1:2380";
 

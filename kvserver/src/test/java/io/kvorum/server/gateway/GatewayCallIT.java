@@ -31,7 +31,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/// What a handler learns about its call, and the client about its handler.
+/// Tests how errors and cancellation propagate between a gateway client and the handler.
 class GatewayCallIT {
   private static final int PATIENCE_SECONDS = 30;
 
@@ -46,7 +46,7 @@ class GatewayCallIT {
     }
   }
 
-  /// Sends answers as long as the call is ready for them.
+  /// Sends responses while the call is ready.
   private final class Endless extends WatchGrpc.WatchImplBase {
     private long sent; // owned by the event loop
 
@@ -124,7 +124,7 @@ class GatewayCallIT {
     }
   }
 
-  /// The handler pauses while the client reads nothing, and stops when it has gone.
+  /// The handler pauses under backpressure and stops when the client disconnects.
   @Test
   void client_readsALittleAndLeaves_handlerIsTold() throws Exception {
     try (Socket socket = post("/v3/watch")) {

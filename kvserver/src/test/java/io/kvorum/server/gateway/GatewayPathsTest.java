@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
-/// A method that comes with a new version of the API fails here until it has its path.
+/// Fails if an API upgrade adds a method that has no gateway path.
 class GatewayPathsTest {
   private static String nameOf(MethodDescriptor method) {
     return method.getService().getFullName() + "/" + method.getName();

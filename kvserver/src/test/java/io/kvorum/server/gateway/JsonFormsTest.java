@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/// Requests and answers have the JSON of protobuf's own library, which is that of etcd.
+/// Checks that requests and responses use the protobuf library's JSON mapping, as etcd does.
 class JsonFormsTest {
   private static final JsonFormat.Printer PRINTER =
       JsonFormat.printer().preservingProtoFieldNames().omittingInsignificantWhitespace();
@@ -38,7 +38,7 @@ class JsonFormsTest {
           LockRequest.getDescriptor().getFile(),
           CampaignRequest.getDescriptor().getFile());
 
-  /// The number of variants of a message, so that each choice of a field occurs.
+  /// Enough variants of a message to cover every oneof case.
   private static final int VARIANTS = 7;
 
   private static final int MAX_DEPTH = 4;
@@ -50,9 +50,9 @@ class JsonFormsTest {
         .flatMap(service -> service.getMethods().stream());
   }
 
-  /// Returns a message with all its fields.
+  /// Returns a message with every field set.
   ///
-  /// @param variant selects one field of each choice
+  /// @param variant selects the case of each oneof
   private static DynamicMessage filled(Descriptor type, int variant, int depth) {
     DynamicMessage.Builder message = DynamicMessage.newBuilder(type);
     for (FieldDescriptor field : type.getFields()) {
@@ -81,7 +81,7 @@ class JsonFormsTest {
 
   private static Object extreme(FieldDescriptor field) {
     return switch (field.getJavaType()) {
-      case INT -> -3; // 4294967293 without a sign
+      case INT -> -3; // 4294967293 if unsigned
       case LONG -> Long.MIN_VALUE;
       case BOOLEAN -> true;
       case STRING -> "a \"\\/\u0001 é";
@@ -125,9 +125,9 @@ class JsonFormsTest {
     return lines;
   }
 
-  /// Converts the answers of a stream.
+  /// Transcodes the responses of a stream.
   ///
-  /// @param portion how many bytes come at a time
+  /// @param portion the number of bytes fed at a time
   private static List<String> piecesOf(List<Message> answers, int portion) throws Exception {
     ByteArrayOutputStream all = new ByteArrayOutputStream();
     for (Message answer : answers) {
@@ -147,7 +147,7 @@ class JsonFormsTest {
     return pieces;
   }
 
-  /// Each piece has to wait in memory until the client reads it.
+  /// Each chunk is buffered until the client reads it.
   @Test
   void longValuesAndManyKeys_converted_comeInPieces() throws Exception {
     KeyValue pair = KeyValue.newBuilder().setKey(ByteString.copyFrom(new byte[3_000])).build();

@@ -14,7 +14,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class JsonObjectsTest {
-  /// Shows the first bytes of a body, then one more each time, until the end. Returns the objects.
+  /// Feeds the body one byte at a time and returns the objects found.
   private static List<String> objectsIn(String body) throws StatusException {
     ByteBuffer bytes = StandardCharsets.UTF_8.encode(body);
     JsonObjects objects = new JsonObjects();

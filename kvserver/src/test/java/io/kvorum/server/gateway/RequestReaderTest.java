@@ -21,8 +21,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// What clients may write beside the usual form, and what they may not (spec/api.md §6).
-/// [JsonFormsTest] covers the usual form.
+/// Tests which non-canonical JSON is accepted (spec/api.md §6). [JsonFormsTest] covers canonical
+/// JSON.
 class RequestReaderTest {
   private static final int MAX_BYTES = 1_000_000;
 
@@ -140,7 +140,7 @@ class RequestReaderTest {
         .hasMessageContaining("depth");
   }
 
-  /// Such JSON becomes many times as long in protobuf.
+  /// This JSON expands severalfold when transcoded to protobuf.
   @Test
   void request_longerThanTheLimit_isRefusedBeforeItIsComplete() {
     String json = "{\"filters\":[" + "-1,".repeat(MAX_BYTES / 3) + "-1]}";
@@ -159,7 +159,7 @@ class RequestReaderTest {
         .hasMessageStartingWith("INVALID_ARGUMENT: String value length");
   }
 
-  /// The service refuses a deeper one with etcd's text.
+  /// The service rejects deeper nesting with etcd's error message.
   @Test
   void transactions_nestedAsDeepAsTheServerAllows_areRead() throws Exception {
     int levels = 127;

@@ -32,11 +32,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/// spec/operations.md §2, on a real port.
+/// Tests the HTTP endpoints on a real port (spec/operations.md §2).
 class HttpEndpointsIT {
   private static final Executor ELSEWHERE = task -> Thread.ofVirtual().start(task);
 
-  /// A member whose condition the test sets.
+  /// Health probes with settable results.
   private static final class Condition implements HealthProbes {
     private List<String> alarms = List.of();
     private boolean hasLeader = true;
@@ -279,7 +279,7 @@ class HttpEndpointsIT {
     assertThat(ask("GET", "/health").statusCode()).isEqualTo(421);
   }
 
-  /// Browsers let a page open a WebSocket to any server, and leave it to that to refuse.
+  /// Browsers let a page open a WebSocket to any server and leave the origin check to the server.
   private String openWebSocket(String origin) throws Exception {
     InetSocketAddress address = (InetSocketAddress) port.addresses().getFirst();
     try (Socket socket = new Socket(address.getAddress(), address.getPort())) {

@@ -7,7 +7,7 @@ import io.kvorum.proto.etcd.RangeResponse;
 import io.kvorum.replica.kv.ApiRanges;
 import io.kvorum.server.rpc.ServedStore;
 
-/// The expected answers to range requests, taken directly from the store.
+/// Builds expected range responses directly from the store.
 final class Answers {
   private Answers() {}
 

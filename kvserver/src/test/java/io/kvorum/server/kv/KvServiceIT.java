@@ -39,7 +39,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// spec/api.md §3.1 and §4.1 over a real connection.
+/// Tests the KV service over a real connection (spec/api.md §3.1, §4.1).
 class KvServiceIT {
   @TempDir Path directory;
   private ServedStore served;
@@ -218,8 +218,8 @@ class KvServiceIT {
                 .build());
   }
 
-  /// The put and the range use the same connection. If the put had already been answered, its
-  /// answer would arrive before that of the range.
+  /// The put and the range share a connection, so if the put had already completed, its response
+  /// would arrive first.
   @Test
   void quotaUsedUp_put_isRefusedAfterTheAlarmIsRaised() throws Exception {
     served.quotaUsed(ServedStore.QUOTA_BYTES);

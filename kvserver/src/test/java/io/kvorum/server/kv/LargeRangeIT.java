@@ -34,7 +34,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Unary answers that need a large part of the read budget.
+/// Tests unary responses that consume much of the read budget.
 class LargeRangeIT {
   private static final int VALUE_BYTES = 64 << 10;
   private static final int KEYS = 128;
@@ -62,7 +62,7 @@ class LargeRangeIT {
     served.awaitRangeThreads();
     int keptAfterwards = served.buffers.lentCount();
     served.close();
-    assertThat(keptAfterwards).as("buffers of calls that have ended").isZero();
+    assertThat(keptAfterwards).as("buffers held by completed calls").isZero();
   }
 
   @Test
@@ -131,8 +131,8 @@ class LargeRangeIT {
     assertThat(answer.getResponses(0)).isEqualTo(answer.getResponses(2));
   }
 
-  /// Only answers in key order can be sent in slices. In any other order all pairs must be in
-  /// memory at the same time.
+  /// Only responses in key order can be sent in slices. Any other order requires all key-values in
+  /// memory.
   @Test
   void sortedAnswerBeyondTheBudget_requested_isRefused() {
     RequestOp all = RequestOp.newBuilder().setRequestRange(ALL).build();
@@ -167,7 +167,7 @@ class LargeRangeIT {
 
     awaitNothingReserved();
     assertThat(Calls.failureOf(() -> join(waiting)).getDescription())
-        .as("the answer has waited too long")
+        .as("the response timed out in the queue")
         .isEqualTo("etcdserver: too many requests");
     assertThat(KVGrpc.newBlockingStub(served.channel()).range(ALL).getKvsCount()).isEqualTo(KEYS);
     first.channel.shutdownNow();
@@ -197,7 +197,7 @@ class LargeRangeIT {
     StalledCall first = new StalledCall(served.newChannel());
     StalledCall second = new StalledCall(served.newChannel());
     awaitReserved(2 * ANSWER_BYTES);
-    // Both sent answers must have returned their buffers, or the third may find too few.
+    // Both responses must have released their buffers, or the third might not get enough.
     Calls.await(() -> served.buffers.lentCount() == 0);
     StalledCall waiting = new StalledCall(served.newChannel());
     awaitWaiting(1);
@@ -233,7 +233,7 @@ class LargeRangeIT {
     }
   }
 
-  /// A call whose client requests the answer but never reads it from the connection.
+  /// A call whose client never reads the response from the connection.
   private static final class StalledCall {
     final ManagedChannel channel;
     final ClientCall<RangeRequest, RangeResponse> call;

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// A delete has taken effect and should return the deleted pairs, but they cannot be read.
+/// Tests deletes that were applied but whose previous key-values cannot be read.
 class LateAnswersIT {
   private static final int VALUE_BYTES = 600 << 10;
   private static final DeleteRangeRequest DELETE =
@@ -56,7 +56,7 @@ class LateAnswersIT {
 
     assertThat(status.getCode()).isEqualTo(Status.Code.UNAVAILABLE);
     assertThat(status.getDescription())
-        .startsWith("kvorum: the request took effect, but has no answer: kvorum: answer of ");
+        .startsWith("kvorum: the request took effect, but its response failed: kvorum: answer of ");
   }
 
   @Test
@@ -70,6 +70,6 @@ class LateAnswersIT {
 
     assertThat(status.getCode()).isEqualTo(Status.Code.UNAVAILABLE);
     assertThat(status.getDescription())
-        .startsWith("kvorum: the request took effect, but has no answer: etcdserver: mvcc: ");
+        .startsWith("kvorum: the request took effect, but its response failed: etcdserver: mvcc: ");
   }
 }

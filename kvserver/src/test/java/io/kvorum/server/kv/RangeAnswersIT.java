@@ -22,8 +22,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Checks that all kinds of answers (immediate, large, sorted, in chunks) equal what the store
-/// returns.
+/// Checks that every kind of range response (immediate, large, sorted, chunked) matches the store.
 class RangeAnswersIT {
   private static final int ROUNDS = 300;
 
@@ -32,9 +31,9 @@ class RangeAnswersIT {
   private ServedStore served;
   private KVBlockingStub kv;
 
-  /// Writes 600 keys with values of up to 8 KiB, so that there are small answers and large ones of
-  /// more than a megabyte. Then it changes two thirds of the keys, deletes some, and compacts the
-  /// first hundred revisions.
+  /// Writes 600 keys with values of up to 8 KiB, so that responses range from small to over a
+  /// megabyte. Then updates two thirds of the keys, deletes some, and compacts the first 100
+  /// revisions.
   @BeforeEach
   void serve() throws Exception {
     served = ServedStore.in(directory.resolve("db"));

@@ -33,8 +33,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// spec/api.md §3.1 "RangeStream" and spec/api.md §8 case 73, with a client that takes one chunk at
-/// a time.
+/// Tests RangeStream with a client that requests one chunk at a time (spec/api.md §3.1
+/// "RangeStream", §8 case 73).
 class RangeStreamIT {
   private static final RangeRequest ALL =
       RangeRequest.newBuilder().setKey(TxnRequests.ZERO).setRangeEnd(TxnRequests.ZERO).build();

@@ -34,7 +34,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/// spec/api.md §3.2: transactions that only read do not go through the log.
+/// Tests read-only transactions, which bypass the Raft log (spec/api.md §3.2).
 class TxnReadsIT {
   @TempDir Path directory;
   private ServedStore served;
@@ -144,8 +144,8 @@ class TxnReadsIT {
     assertThat(response.getHeader()).isEqualTo(served.headers.at(5));
   }
 
-  /// Negative revisions are compared with the compacted revision as they are. Only the operations
-  /// of the executed branch are checked.
+  /// Negative revisions are compared with the compacted revision unchanged. Only the executed
+  /// branch is checked.
   @Test
   void explicitRevisions_served_areCheckedOnTheBranchTaken() {
     served.compact(3);

@@ -41,7 +41,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// spec/api.md §3.4 and §8 cases 37 to 40.
+/// Tests the Lease service (spec/api.md §3.4 and §8 cases 37 to 40).
 class LeaseServiceIT {
   @TempDir Path directory;
   private ServedStore served;
@@ -148,7 +148,7 @@ class LeaseServiceIT {
     assertThat(stream.next()).isEqualTo(Status.OK);
   }
 
-  /// A revoke at the same time then has a newer revision, and the client knows which came first.
+  /// A concurrent revoke then has a higher revision, so the client can order the two.
   @Test
   void keepAlive_answered_hasTheRevisionFromBeforeTheRenewal() {
     KeepAlives stream = new KeepAlives();
@@ -162,8 +162,8 @@ class LeaseServiceIT {
     assertThat(stream.next()).isEqualTo(response(7, 70, before));
   }
 
-  /// etcd's clients do this in `KeepAliveOnce`: they send one request, half-close the stream and
-  /// then wait for the answer.
+  /// etcd's `KeepAliveOnce` sends one request, half-closes the stream and then waits for the
+  /// response.
   @Test
   void keepAlive_clientHalfClosesBeforeTheAnswer_endsAfterIt() {
     KeepAlives stream = new KeepAlives();
@@ -262,7 +262,7 @@ class LeaseServiceIT {
                 .build());
   }
 
-  /// The leader may have turned access control on before this member has applied that.
+  /// The leader may have enabled auth before this member applies that entry.
   @Test
   void timeToLive_accessControlTurnedOnByTheLeader_isNotShownToEverybody() throws Exception {
     served.applyBeforeReads = () -> served.apply(new AuthRecords()::store);

@@ -12,11 +12,11 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 
-/// A lessor whose requests are answered by the test, in any order.
+/// A lessor whose requests the test completes, in any order.
 public final class ScriptedLessor implements Lessor {
   private final BlockingQueue<Asked<?>> asked = new LinkedBlockingQueue<>();
 
-  /// A request that waits for its answer.
+  /// A request awaiting its response.
   public record Asked<T>(Object about, Executor loop, Callback<T> callback) {
     public void answer(T answer) {
       loop.execute(() -> callback.answered(answer));

@@ -43,7 +43,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/// spec/api.md §3.5 (the list) and spec/api.md §3.6.
+/// Tests member listing (spec/api.md §3.5) and the Maintenance service (spec/api.md §3.6).
 class MaintenanceServiceIT {
   @TempDir Path directory;
   private ServedStore served;
@@ -143,7 +143,7 @@ class MaintenanceServiceIT {
     assertThat(whole.getHeader()).isEqualTo(served.headers.at(3));
   }
 
-  /// A hash of a large store takes seconds, and monitoring tools request hashes all the time.
+  /// Hashing a large store takes seconds, and monitoring tools request hashes frequently.
   @Test
   void manyHashes_requested_leaveTheRangeThreadsFree() throws Exception {
     served.put("a", "1");
@@ -154,7 +154,9 @@ class MaintenanceServiceIT {
         Stream.generate(this::hashLater).limit(8).toList();
     var _ = maintenance.status(StatusRequest.getDefaultInstance()); // hash requests have arrived
     served.awaitRangeThreads();
-    var _ = maintenance.status(StatusRequest.getDefaultInstance()); // answers would have arrived
+    var _ =
+        maintenance.status(
+            StatusRequest.getDefaultInstance()); // any responses would have arrived by now
 
     assertThat(hashes).noneMatch(CompletableFuture::isDone);
     longHash.countDown();

@@ -27,14 +27,15 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// spec/snapshot-file.md §1. All calls share one connection, so the server sees them in order.
+/// Tests snapshot downloads (spec/snapshot-file.md §1). All calls share one connection, so the
+/// server sees them in order.
 class SnapshotDownloadIT {
   private static final int DIGEST_BYTES = 32;
 
   @TempDir Path directory;
   private ServedStore served;
 
-  /// Serves more bytes than the server and the connection hold for a client that does not read.
+  /// Stores more data than the server and the connection can buffer for a stalled client.
   @BeforeEach
   void serve() throws Exception {
     served = ServedStore.in(directory.resolve("db"));
@@ -52,12 +53,12 @@ class SnapshotDownloadIT {
     served.close();
   }
 
-  /// A client that reads one message, and then nothing.
+  /// A client that reads one message and then stalls.
   private final class IdleClient
       implements ClientResponseObserver<SnapshotRequest, SnapshotResponse> {
     private final CompletableFuture<SnapshotResponse> first = new CompletableFuture<>();
 
-    @SuppressWarnings("NullAway.Init") // [#beforeStart] comes first
+    @SuppressWarnings("NullAway.Init") // set in [#beforeStart]
     private ClientCallStreamObserver<SnapshotRequest> call;
 
     IdleClient() {
@@ -128,8 +129,8 @@ class SnapshotDownloadIT {
     var _ = new IdleClient().first.join();
     var _ = new IdleClient().first.join();
 
-    // A minute counts only if no message could be sent in it, and the connection may still have
-    // room for some.
+    // A minute counts as idle only if nothing was sent during it, and the connection may still have
+    // buffer space.
     Calls.await(
         () -> {
           served.clock.advance(Duration.ofSeconds(61));
@@ -143,7 +144,7 @@ class SnapshotDownloadIT {
     Path temporary = directory.resolve("tmp");
     IdleClient client = new IdleClient();
     var _ = client.first.join();
-    var _ = download(); // meanwhile the first one gets stuck
+    var _ = download(); // the first download stalls in the meantime
 
     client.call.cancel("enough", null);
 

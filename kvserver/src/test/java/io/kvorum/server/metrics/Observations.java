@@ -5,7 +5,7 @@ import io.kvorum.server.config.MemberConfig.Observation;
 import java.time.Duration;
 import java.util.Optional;
 
-/// What members of tests report.
+/// Observability settings for tests.
 public final class Observations {
   public static final Observation BASIC = of(MetricsDetail.BASIC);
   static final Observation EXTENSIVE = of(MetricsDetail.EXTENSIVE);

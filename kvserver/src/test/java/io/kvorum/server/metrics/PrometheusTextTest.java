@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/// The text format 0.0.4, read by an independent small parser.
+/// Checks text format 0.0.4 with a small independent parser.
 class PrometheusTextTest {
   private static final Pattern SAMPLE =
       Pattern.compile(
@@ -21,7 +21,7 @@ class PrometheusTextTest {
 
   private final ServerMetrics metrics = new ServerMetrics(Observations.BASIC, System::nanoTime);
 
-  /// Sample name with labels → value; fails on anything that is not the format.
+  /// Maps each sample name and its labels to its value. Fails on malformed output.
   private Map<String, Double> samples() {
     Map<String, Double> samples = new HashMap<>();
     Set<String> families = new LinkedHashSet<>();

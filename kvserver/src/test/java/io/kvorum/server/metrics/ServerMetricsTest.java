@@ -41,7 +41,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
-/// What each meter counts. Names and types are those of spec/operations.md §3.
+/// Tests what each metric records. Names and types follow spec/operations.md §3.
 class ServerMetricsTest {
   private static final ApplyResult.Applied APPLIED =
       new ApplyResult.Applied(PutResponse.getDefaultInstance(), 7);

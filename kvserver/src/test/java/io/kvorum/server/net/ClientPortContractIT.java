@@ -22,8 +22,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// What this package relies on in grpc-java and Netty: an upgrade that changes it must fail here.
-/// Decision 1, spec/operations.md §2.
+/// Pins the grpc-java and Netty behavior that this package relies on, so that an incompatible
+/// upgrade fails here (decision 1, spec/operations.md §2).
 class ClientPortContractIT {
   private static final String PUT = "/etcdserverpb.KV/Put";
 

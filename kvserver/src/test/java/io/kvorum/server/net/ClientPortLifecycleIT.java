@@ -45,14 +45,14 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Opening, bounding and closing the client port (spec/operations.md §1.7, §5.10).
+/// Tests client port startup, connection limits and shutdown (spec/operations.md §1.7, §5.10).
 class ClientPortLifecycleIT {
   private static final HttpExchange.Handler OK =
       exchange -> exchange.send(HttpAnswer.text(200, "ok\n"));
   private static final String GET = "GET / HTTP/1.1\r\nHost: h\r\n\r\n";
   private static final long LIMIT_SECONDS = 20;
 
-  /// A watcher that tells its first answer and its end.
+  /// Captures the first response and final status of a watch.
   private static final class Watching implements StreamObserver<WatchResponse> {
     private final CompletableFuture<WatchResponse> first = new CompletableFuture<>();
     private final CompletableFuture<Status> end = new CompletableFuture<>();
@@ -84,7 +84,7 @@ class ClientPortLifecycleIT {
     return CompletableFuture.supplyAsync(() -> KVGrpc.newBlockingStub(channel).put(request));
   }
 
-  /// Sends one request on an open connection and reads its answer's first line.
+  /// Sends a request on an open connection and returns the status line.
   private static String ask(Socket socket) throws Exception {
     socket.getOutputStream().write(GET.getBytes(StandardCharsets.US_ASCII));
     StringBuilder answer = new StringBuilder();
@@ -218,7 +218,7 @@ class ClientPortLifecycleIT {
     }
   }
 
-  /// What it sends, a ping or a larger window, must not cost it answers that it has not read yet.
+  /// A late ping or window update must not cause the client to lose unread responses.
   @Test
   void connectionEndedByTheServer_clientStillSends_isNotReset() throws Exception {
     TestPort port = new TestPort(TestPort.LIMITS, OK);
@@ -237,7 +237,7 @@ class ClientPortLifecycleIT {
     }
   }
 
-  /// Clients resume streams elsewhere: nobody has to wait for their end.
+  /// Clients resume streams on another member, so shutdown does not wait for them.
   @Test
   void portClosed_openStream_isCutLongBeforeTheGracePeriodEnds() throws Exception {
     TestPort port = new TestPort(TestPort.withGrace(Duration.ofHours(1)), OK);

@@ -32,7 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/// A client port with mutual TLS (spec/operations.md §5.12), with both implementations of TLS.
+/// Tests a client port with mutual TLS on both TLS providers (spec/operations.md §5.12).
 @ParameterizedClass
 @EnumSource(TestAuthority.Engine.class)
 class EncryptedPortIT {
@@ -97,7 +97,7 @@ class EncryptedPortIT {
 
     for (int i = 0; i < 40; i++) {
       try (SSLSocket socket = connect(client)) {
-        socket.setSoLinger(i % 2 == 0, 0); // every second one is reset
+        socket.setSoLinger(i % 2 == 0, 0); // reset every other connection
         socket.getOutputStream().write(GET.getBytes(StandardCharsets.US_ASCII));
       }
     }
@@ -176,7 +176,7 @@ class EncryptedPortIT {
         .build();
   }
 
-  /// Sends an HTTP/1 request with this certificate and returns the whole answer.
+  /// Sends an HTTP/1 request with the certificate and returns the full response.
   private String get(X509Bundle own) throws Exception {
     try (SSLSocket socket = connect(contextOf(own))) {
       socket.getOutputStream().write(GET.getBytes(StandardCharsets.US_ASCII));

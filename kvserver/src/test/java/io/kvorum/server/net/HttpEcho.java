@@ -6,25 +6,25 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 
-/// A handler that does what the path says:
+/// A test handler whose behavior depends on the path:
 ///
 /// ```
-/// /size    answers the length of the body
-/// /lines   sends each line of the body back as soon as it has come
-/// /flood   sends bytes for as long as they are wanted
-/// /stream  begins an answer and sends nothing
-/// /wait    does not answer, and reads nothing
+/// /size    responds with the body length
+/// /lines   echoes each line of the body as it arrives
+/// /flood   sends bytes while the exchange is writable
+/// /stream  starts a response and sends nothing
+/// /wait    neither reads nor responds
 /// /socket  like /lines, over a WebSocket
-/// /hello   says hello over a WebSocket
-/// others   answered with 200, whatever the body
+/// /hello   sends a greeting over a WebSocket
+/// others   responds with 200, ignoring the body
 /// ```
 final class HttpEcho implements HttpExchange.Handler {
   private static final ByteString PIECE = ByteString.copyFrom(new byte[10_000]);
 
-  /// The newest exchange of `/wait`.
+  /// The latest `/wait` exchange.
   final CompletableFuture<HttpExchange> waiting = new CompletableFuture<>();
 
-  /// Done once an exchange has ended before its answer was complete.
+  /// Completes when an exchange closes before its response is complete.
   final CompletableFuture<String> cancelled = new CompletableFuture<>();
 
   /// Bytes that `/flood` has sent.

@@ -25,15 +25,15 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// Requests with bodies and answers in pieces, over HTTP/1.1 and HTTP/2.
+/// Tests request bodies and streamed responses over HTTP/1.1 and HTTP/2.
 class HttpExchangeIT {
   private static final long LIMIT_SECONDS = 20;
   private static final int MAX_BODY_BYTES = TestPort.LIMITS.maxMessageBytes();
 
-  /// More than the kernel keeps for both ends of a connection.
+  /// Exceeds the socket buffers of both ends of a connection.
   private static final long KERNEL_BYTES = 64 << 20;
 
-  /// So many times the event loop has gone round without any progress: there is none.
+  /// Event loop iterations without progress after which a transfer counts as stalled.
   private static final int QUIET_ROUNDS = 20;
 
   private final HttpEcho echo = new HttpEcho();
@@ -46,7 +46,7 @@ class HttpExchangeIT {
     port = new TestPort(TestPort.LIMITS, echo);
   }
 
-  /// From now on a port that closes waits for all answers that it owes.
+  /// Makes the port wait for all outstanding responses on close.
   private void bePatient() throws Exception {
     port.close();
     port = new TestPort(TestPort.withGrace(Duration.ofHours(1)), echo);
@@ -75,7 +75,7 @@ class HttpExchangeIT {
     socket.getOutputStream().write(text.getBytes(ISO_8859_1));
   }
 
-  /// Reads up to `end`, which must come.
+  /// Reads up to `end`, failing if it never arrives.
   private static String readUntil(Socket socket, String end) throws IOException {
     StringBuilder text = new StringBuilder();
     while (text.length() < end.length() || text.indexOf(end, text.length() - end.length()) < 0) {
@@ -88,8 +88,7 @@ class HttpExchangeIT {
     return text.toString();
   }
 
-  /// Waits until `/flood` has sent `least` bytes, and then until it pauses. Returns how much it has
-  /// sent when the event loop has had nothing more to do for it in a while.
+  /// Waits until `/flood` has sent `least` bytes and then stalled. Returns the total sent.
   private long floodedUntilItPauses(long least) throws IOException {
     long deadlineNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(LIMIT_SECONDS);
     while (echo.flooded.get() < least && System.nanoTime() - deadlineNanos < 0) {
@@ -128,7 +127,7 @@ class HttpExchangeIT {
     }
   }
 
-  /// The answer comes before the body: nothing of it is kept.
+  /// The response is sent before the body arrives, so none of the body is buffered.
   @Test
   void http1Body_statedTooLong_isRefusedBeforeItComes() throws Exception {
     String answer =
@@ -139,7 +138,7 @@ class HttpExchangeIT {
     assertThat(answer)
         .startsWith("HTTP/1.1 413 Request Entity Too Large\r\n")
         .contains("connection: close\r\n")
-        .endsWith("\r\n\r\nthe body of a request may have 2097152 bytes\n");
+        .endsWith("\r\n\r\nrequest body is limited to 2097152 bytes\n");
     assertThat(soon(echo.cancelled)).isEqualTo("/size");
   }
 
@@ -169,7 +168,8 @@ class HttpExchangeIT {
         .isEqualTo("17 bytes;");
   }
 
-  /// Whether the client still sends the body is anybody's guess, so the connection ends.
+  /// The server cannot know whether the client will still send the body, so it closes the
+  /// connection.
   @Test
   void expectContinue_bodyIsNotWanted_getsTheAnswerAlone() throws Exception {
     String answer =
@@ -236,7 +236,7 @@ class HttpExchangeIT {
     }
   }
 
-  /// HTTP/1.0 knows no chunks: the end of the connection is the end of the answer.
+  /// HTTP/1.0 has no chunked encoding, so closing the connection ends the response.
   @Test
   void http10Client_answerInPieces_getsThemBare() throws Exception {
     String answer = port.exchange("POST /lines HTTP/1.0\r\nContent-Length: 4\r\n\r\none\n");
@@ -317,7 +317,7 @@ class HttpExchangeIT {
     assertThat(soon(echo.cancelled)).isEqualTo(path);
   }
 
-  /// The client must see that the answer is incomplete.
+  /// The client must be able to detect that the response is incomplete.
   @Test
   void portClosed_http1AnswerInPieces_isCut() throws Exception {
     bePatient();

@@ -21,8 +21,7 @@ import java.net.SocketTimeoutException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
-/// An HTTP/2 client that writes and reads single frames over a plain socket, for what no real
-/// client would do.
+/// A frame-level HTTP/2 client on a plain socket, for simulating misbehaving clients.
 final class RawHttp2 implements AutoCloseable {
   static final int DATA = 0;
   static final int HEADERS = 1;
@@ -38,14 +37,14 @@ final class RawHttp2 implements AutoCloseable {
       "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".getBytes(StandardCharsets.US_ASCII);
   private static final int READ_LIMIT_MILLIS = 20_000;
 
-  /// One frame as it was on the wire.
+  /// A raw frame.
   record Frame(int type, int flags, int stream, ByteString payload) {
     boolean isEndOfStream() {
       return (type == DATA || type == HEADERS) && (flags & END_STREAM) != 0;
     }
   }
 
-  /// The whole answer to one request.
+  /// A complete response.
   record Answer(Http2Headers headers, String body, Http2Headers trailers) {}
 
   private final Socket socket;
@@ -80,7 +79,7 @@ final class RawHttp2 implements AutoCloseable {
     sendRaw(frame(type, flags, stream, payload));
   }
 
-  /// Sends that many pings in one write: after too many of them there is nobody to write to.
+  /// Sends the pings in a single write, because the server closes the connection after too many.
   void ping(int count) throws IOException {
     ByteBuf pings = Unpooled.buffer();
     for (int i = 0; i < count; i++) {
@@ -100,8 +99,8 @@ final class RawHttp2 implements AutoCloseable {
     return ByteBufUtil.getBytes(frame);
   }
 
-  /// Request headers; `type` is the content type, none when empty, and `more` are names with their
-  /// values.
+  /// Sends request headers. `type` is the content type (omitted if empty); `more` holds alternating
+  /// names and values.
   void request(int stream, String method, String path, String type, int flags, String... more)
       throws IOException, Http2Exception {
     Http2Headers headers =
@@ -117,7 +116,7 @@ final class RawHttp2 implements AutoCloseable {
     send(HEADERS, flags | END_HEADERS, stream, ByteBufUtil.getBytes(block));
   }
 
-  /// Sends a body of zeros to its end, as the server opens the window of the stream.
+  /// Sends a complete body of zeros, respecting the stream's flow-control window.
   void sendBody(int stream, int bytes) throws IOException {
     sendUnended(stream, bytes);
     send(DATA, END_STREAM, stream, new byte[0]);
@@ -141,13 +140,14 @@ final class RawHttp2 implements AutoCloseable {
     send(WINDOW_UPDATE, 0, stream, ByteBuffer.allocate(4).putInt(bytes).array());
   }
 
-  /// The next headers of the answer on `stream`.
+  /// Returns the next response headers on `stream`.
   Http2Headers headers(int stream) throws IOException, Http2Exception {
     return decoder.decodeHeaders(
         stream, Unpooled.wrappedBuffer(readUntil(HEADERS).payload().asReadOnlyByteBuffer()));
   }
 
-  /// The next frame, whatever it is. Throws [EOFException] when the server has closed.
+  /// Returns the next frame of any type. Throws [EOFException] if the server has closed the
+  /// connection.
   Frame read() throws IOException {
     byte[] head = in.readNBytes(9);
     if (head.length < 9) {
@@ -170,7 +170,7 @@ final class RawHttp2 implements AutoCloseable {
     return frame;
   }
 
-  /// Reads frames until the answer on `stream` is complete.
+  /// Reads frames until the response on `stream` is complete.
   Answer answer(int stream) throws IOException, Http2Exception {
     Http2Headers first = new DefaultHttp2Headers();
     Http2Headers last = new DefaultHttp2Headers();
@@ -193,11 +193,11 @@ final class RawHttp2 implements AutoCloseable {
     }
   }
 
-  /// Reads until the server closes; true unless the read limit passes first.
+  /// Returns whether the server closes the connection before the read timeout.
   boolean isClosedByServer() throws IOException {
     try {
       while (in.read() >= 0) {
-        // frames before the end, e.g. GOAWAY
+        // skip trailing frames, e.g. GOAWAY
       }
       return true;
     } catch (SocketException _) {

@@ -56,7 +56,7 @@ class ReadSchedulerTest {
     assertThat(channel.config().isAutoRead()).isTrue();
   }
 
-  /// HTTP/1 asks for the next read while it handles the current one.
+  /// HTTP/1 requests the next read while handling the current one.
   @Test
   void suspendedConnection_readWasAlreadyRequested_isHandled() {
     channel.config().setAutoRead(false);

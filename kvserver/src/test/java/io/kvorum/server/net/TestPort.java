@@ -26,9 +26,9 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
 import java.util.function.UnaryOperator;
 
-/// A client port on an ephemeral address with a small service behind it: `Put` answers the length
-/// of its value as revision, at once or, if it is [#held], once released; `Watch` echoes an empty
-/// answer per request and never ends by itself.
+/// A client port on an ephemeral address with stub services. `Put` returns the value length as the
+/// revision, either immediately or, if [#held], once released. `Watch` sends an empty response per
+/// request and never closes the stream.
 final class TestPort implements AutoCloseable {
   static final PortLimits LIMITS =
       new PortLimits(
@@ -81,7 +81,7 @@ final class TestPort implements AutoCloseable {
     port.recommend(isGoodChoice);
   }
 
-  /// A put that is answered only after [#release].
+  /// Returns a put that blocks until [#release].
   static PutRequest held(String value) {
     return PutRequest.newBuilder().setKey(HELD).setValue(ByteString.copyFromUtf8(value)).build();
   }
@@ -149,7 +149,7 @@ final class TestPort implements AutoCloseable {
         .build();
   }
 
-  /// Sends `text` on a new connection and returns everything up to the server's end of it.
+  /// Sends `text` on a new connection and returns everything received until the server closes it.
   String exchange(String text) throws IOException {
     try (Socket socket = connect()) {
       OutputStream out = socket.getOutputStream();
@@ -165,8 +165,7 @@ final class TestPort implements AutoCloseable {
     return socket;
   }
 
-  /// Returns when the event loop has read what was sent before: a call that needs it has been
-  /// answered since.
+  /// Waits until the event loop has read all earlier input, by completing a round trip through it.
   void awaitLoop() throws IOException {
     String answer = exchange("GET /health HTTP/1.1\r\nHost: h\r\nConnection: close\r\n\r\n");
     if (!answer.startsWith("HTTP/1.1 200 ")) {

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/// Exchanges over WebSockets.
+/// Tests HTTP exchanges over WebSockets.
 class WebSocketLinesIT {
   private static final long LIMIT_SECONDS = 20;
   private static final String HANDSHAKE =
@@ -31,7 +31,7 @@ class WebSocketLinesIT {
   private final Messages messages = new Messages();
   private TestPort port;
 
-  /// What the client gets: the text of messages, `pong`, and `closed` with the code.
+  /// Records what the client receives: message text, `pong`, and `closed` with the status code.
   private static final class Messages implements WebSocket.Listener {
     private final BlockingQueue<String> arrived = new LinkedBlockingQueue<>();
     private final StringBuilder text = new StringBuilder();
@@ -130,7 +130,7 @@ class WebSocketLinesIT {
     assertThat(withoutKey).startsWith("HTTP/1.1 400 ").contains("no WebSocket").endsWith("ok\n");
   }
 
-  /// Clients have to mask what they send (RFC 6455 §5.1).
+  /// Clients must mask their frames (RFC 6455 §5.1).
   @Test
   void client_sendsAnInvalidFrame_isToldAndDisconnected() throws Exception {
     try (Socket socket = port.connect()) {

@@ -17,8 +17,8 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/// spec/api.md §4.1 step 4. The tests use no network, because grpc-java's client does not send such
-/// values.
+/// Tests spec/api.md §4.1 step 4 without a network, because the grpc-java client refuses to send
+/// these values.
 class CallChecksTest {
   private static final String VERSION = "client-api-version";
   private static final byte[] NOT_UTF8 = {'3', (byte) 0xc3, (byte) 0x28};
@@ -76,7 +76,7 @@ class CallChecksTest {
     assertThat(tokenAtHandler("other", "abc.7")).isEmpty();
   }
 
-  /// Returns the token that the handler sees when a message of the client arrives.
+  /// Returns the token visible to the handler when a request message arrives.
   private Optional<String> tokenAtHandler(String key, String value) {
     Metadata headers = new Metadata();
     headers.put(Metadata.Key.of(key, Metadata.ASCII_STRING_MARSHALLER), value);
@@ -100,7 +100,7 @@ class CallChecksTest {
     return statusFor(InternalMetadata.newMetadata(key.getBytes(StandardCharsets.US_ASCII), value));
   }
 
-  /// Returns the status with which the call was refused, or nothing if it reached its handler.
+  /// Returns the rejection status, or empty if the call reached its handler.
   private Optional<Status> statusFor(Metadata headers) {
     ClosedCall call = new ClosedCall();
     boolean[] reached = new boolean[1];

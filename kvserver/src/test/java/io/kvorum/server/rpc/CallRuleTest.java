@@ -13,8 +13,8 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/// Every method that is served needs a decision who may call it. A method that comes with a new
-/// version of the API fails here until it has one.
+/// Every served method needs an auth policy. A method added by a new API version fails this test
+/// until it has one.
 class CallRuleTest {
   private static final List<FileDescriptor> SERVED =
       List.of(
@@ -39,7 +39,7 @@ class CallRuleTest {
         .map(method -> method.getService().getFullName() + "/" + method.getName());
   }
 
-  /// A client must learn what has happened, even if it has lost its rights meanwhile.
+  /// A client must learn the outcome of a write even if it has since lost permission.
   @Test
   void answers_leaving_areJudgedUnlessSomethingHasChanged() {
     assertThat(CallRule.of("etcdserverpb.Maintenance/HashKV").atAnswer())

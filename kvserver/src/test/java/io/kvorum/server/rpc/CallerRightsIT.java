@@ -45,8 +45,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// What each service lets its callers do. Alice may read and write the keys from `a` to `c`. Lease
-/// 7 has the keys `a` and `d`.
+/// Tests authorization in each service. Alice can read and write the keys from `a` to `c`. Keys `a`
+/// and `d` are attached to lease 7.
 class CallerRightsIT {
   private static final Status.Code DENIED = Status.Code.PERMISSION_DENIED;
 
@@ -90,7 +90,7 @@ class CallerRightsIT {
     assertThat(
             Calls.failureOf(() -> alice.range(range("d", "").toBuilder().setRevision(3).build()))
                 .getCode())
-        .as("of the past")
+        .as("historical read")
         .isEqualTo(DENIED);
     assertThat(
             Calls.failureOf(
@@ -157,7 +157,8 @@ class CallerRightsIT {
         .isEqualTo("etcdserver: invalid auth token");
   }
 
-  /// A member may get the token of another member's client before it has applied the login.
+  /// A member can receive a token issued through another member before it has applied the
+  /// authenticate entry.
   @Test
   void tokenOfALaterEntry_used_waitsUntilTheMemberHasAppliedIt() {
     Metadata metadata = new Metadata();
@@ -205,7 +206,7 @@ class CallerRightsIT {
         .isEqualTo(ServedStore.LEADER.value());
   }
 
-  /// Names of keys are secrets, too.
+  /// Key names are confidential as well.
   @Test
   void keysOfALease_asked_needTheRightToReadThem() {
     served.lease(7, "a", "d");

@@ -8,9 +8,9 @@ import java.util.concurrent.Future;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
-/// Makes blocking calls, returns their results or errors, and waits for their effects.
+/// Helpers for making blocking calls and awaiting their effects.
 public final class Calls {
-  /// Only ends failing tests.
+  /// Reached only by failing tests.
   private static final Duration PATIENCE = Duration.ofMinutes(2);
 
   private Calls() {}
@@ -29,7 +29,7 @@ public final class Calls {
     throw new AssertionError("the call succeeded");
   }
 
-  /// Polls a condition that the server does not report.
+  /// Polls until the condition holds.
   public static void await(BooleanSupplier condition) {
     long startNanos = System.nanoTime();
     while (!condition.getAsBoolean()) {

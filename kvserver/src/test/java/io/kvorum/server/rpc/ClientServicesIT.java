@@ -39,8 +39,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// The steps that every call passes before its handler: limits, decoding, metadata, meters
-/// (spec/api.md §4.1, §5.1).
+/// Tests the interceptor chain: limits, decoding, metadata and metrics (spec/api.md §4.1, §5.1).
 class ClientServicesIT {
   private static final RangeRequest RANGE = RangeRequest.newBuilder().setKey(bytes("a")).build();
   private static final int MAX_RECEIVE_BYTES = ServedStore.MAX_REQUEST_BYTES + 524_288;
@@ -81,7 +80,7 @@ class ClientServicesIT {
             "etcdserverpb.Lease/LeaseKeepAlive bidi_stream");
   }
 
-  /// spec/api.md §4 "other statuses": the text is that of etcd's gRPC library.
+  /// The message matches etcd's gRPC library (spec/api.md §4 "other statuses").
   @Test
   void requestAboveTheReceiveLimit_sent_isRefusedWithEtcdsText() {
     PutRequest tooLarge =
@@ -228,7 +227,8 @@ class ClientServicesIT {
     return metadata;
   }
 
-  /// A keep-alive stream that has received one answer, so the server must have registered it.
+  /// A keep-alive stream that has received one response and is therefore registered with the
+  /// server.
   private final class KeepAliveClient implements StreamObserver<LeaseKeepAliveResponse> {
     final CompletableFuture<Status> end = new CompletableFuture<>();
     final CompletableFuture<Void> answered = new CompletableFuture<>();

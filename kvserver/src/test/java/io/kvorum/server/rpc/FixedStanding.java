@@ -1,4 +1,4 @@
 package io.kvorum.server.rpc;
 
-/// A standing that does not change.
+/// A constant serving state.
 public record FixedStanding(boolean knowsLeader, boolean isLearner) implements MemberStanding {}

@@ -19,7 +19,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/// Repeats the codes and texts of spec/api.md §4, because clients distinguish errors by them.
+/// Pins the status codes and messages of spec/api.md §4, which clients match on.
 class GrpcErrorsTest {
   private static final RevisionBounds BOUNDS = new RevisionBounds(3, 5);
 

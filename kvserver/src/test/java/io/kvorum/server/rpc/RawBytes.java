@@ -6,7 +6,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 
-/// Passes messages on as bytes, so that a test can send malformed ones.
+/// A pass-through marshaller that lets tests send malformed messages.
 final class RawBytes implements MethodDescriptor.Marshaller<ByteString> {
   @Override
   public InputStream stream(ByteString bytes) {

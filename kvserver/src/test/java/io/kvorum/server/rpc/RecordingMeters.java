@@ -5,7 +5,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.CopyOnWriteArrayList;
 
-/// Meters that record what is reported to them.
+/// Records reported metrics for assertions.
 public final class RecordingMeters implements CallMeters {
   public final Set<String> methods = new ConcurrentSkipListSet<>();
   public final List<String> events = new CopyOnWriteArrayList<>();

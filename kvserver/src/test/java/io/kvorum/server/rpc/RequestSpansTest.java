@@ -31,7 +31,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/// The spans in spec/operations.md §5.16. The expected ones are those of etcd 3.7.4.
+/// Tests the spans in spec/operations.md §5.16 against those of etcd 3.7.4.
 class RequestSpansTest {
   private static final Tracer TRACER =
       SdkTracerProvider.builder()

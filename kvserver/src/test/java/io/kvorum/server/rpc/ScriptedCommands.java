@@ -12,7 +12,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 
-/// Records the proposed commands. Each command gets the outcome that the test has chosen.
+/// Records proposed commands and completes each with a scripted outcome.
 public final class ScriptedCommands implements Writes.Commands {
   private final List<LogCommand> proposed = new CopyOnWriteArrayList<>();
   private final List<Requester> requesters = new CopyOnWriteArrayList<>();
@@ -32,7 +32,7 @@ public final class ScriptedCommands implements Writes.Commands {
     return proposed;
   }
 
-  /// Who has requested the commands.
+  /// Returns the principals that submitted the commands.
   public List<Requester> requesters() {
     return requesters;
   }
@@ -41,7 +41,8 @@ public final class ScriptedCommands implements Writes.Commands {
     outcome = callback -> callback.applied(new ApplyResult.Applied(response, revision));
   }
 
-  /// Applies commands from now on. `late` describes the pairs that their response still lacks.
+  /// Makes subsequent commands succeed. `late` lists the deferred reads needed to complete the
+  /// response.
   public void apply(MessageLite response, long revision, List<ApplyResult.LateRead> late) {
     outcome = callback -> callback.applied(new ApplyResult.Applied(response, revision, late));
   }

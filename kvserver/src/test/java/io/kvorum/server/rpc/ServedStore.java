@@ -83,8 +83,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 
-/// Serves the client API on a loopback port from a real store. The rest of the member is scripted,
-/// and the test writes directly to the store.
+/// Serves the client API on a loopback port from a real store. The rest of the member is faked, and
+/// tests write directly to the store.
 public final class ServedStore implements AutoCloseable {
   static final int MAX_REQUEST_BYTES = 1_572_864;
   static final int MAX_TXN_OPERATIONS = 128;
@@ -98,7 +98,7 @@ public final class ServedStore implements AutoCloseable {
   public static final long CLUSTER = 23;
   public static final long TERM = 5;
   public static final long QUOTA_BYTES = 1_000_000;
-  private static final int BCRYPT_COST = 4; // the fastest
+  private static final int BCRYPT_COST = 4; // the minimum cost
 
   public final ManualClock clock = new ManualClock();
   public final ScriptedCommands commands = new ScriptedCommands();
@@ -120,7 +120,7 @@ public final class ServedStore implements AutoCloseable {
   final ExecutorService pool = Executors.newFixedThreadPool(4);
   final Executor threads = new FairExecutor(pool, System::nanoTime);
 
-  /// The callers for which range streams read their chunks.
+  /// The credentials used for each range stream chunk read.
   public final Queue<Caller> streamReaders = new ConcurrentLinkedQueue<>();
 
   final SimpleTokens tokens = new SimpleTokens(Duration.ofMinutes(5), clock);
@@ -137,7 +137,7 @@ public final class ServedStore implements AutoCloseable {
   private final ManagedChannel channel;
   private volatile Optional<ReadFailure> readFailure = Optional.empty();
 
-  /// What the member applies while a read waits to be confirmed.
+  /// Runs while a read awaits confirmation, to simulate concurrently applied entries.
   public volatile Runnable applyBeforeReads = () -> {};
 
   public volatile boolean hasTooManyLeases;
@@ -359,7 +359,7 @@ public final class ServedStore implements AutoCloseable {
         access);
   }
 
-  /// Sets how many bytes the quota counts as stored.
+  /// Sets the usage reported to the quota.
   public void quotaUsed(long bytes) {
     quotaUsedBytes.set(bytes);
   }
@@ -386,7 +386,7 @@ public final class ServedStore implements AutoCloseable {
     return channel;
   }
 
-  /// Makes the calls of a stub for a user.
+  /// Returns a stub that authenticates as the user.
   public <S extends AbstractStub<S>> S as(String user, S stub) {
     Metadata metadata = new Metadata();
     metadata.put(Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER), tokenOf(user));
@@ -433,7 +433,7 @@ public final class ServedStore implements AutoCloseable {
     return put(key, ByteString.copyFromUtf8(value));
   }
 
-  /// Grants a lease, and attaches keys to it. Returns the revision of the keys.
+  /// Grants a lease, attaches the keys and returns their revision.
   public long lease(long id, String... keys) {
     apply(batch -> batch.putLease(new LeaseRecord(id, 60, 60_000, 1)));
     return write(
@@ -448,7 +448,7 @@ public final class ServedStore implements AutoCloseable {
     apply(batch -> batch.compact(revision));
   }
 
-  /// Waits until the read threads have finished all tasks that they have received.
+  /// Waits for the read threads to finish all submitted tasks.
   public void awaitRangeThreads() {
     CountDownLatch all = new CountDownLatch(4);
     for (int i = 0; i < 4; i++) {

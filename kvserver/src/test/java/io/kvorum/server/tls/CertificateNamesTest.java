@@ -17,7 +17,7 @@ class CertificateNamesTest {
         .commonName();
   }
 
-  /// The text of a subject begins with its last part.
+  /// The string form of a subject lists its RDNs in reverse order.
   @Test
   void subjectWithSeveralCommonNames_read_hasTheLastOneAsInEtcd() throws Exception {
     assertThat(commonNameIn("CN=alice,CN=root")).contains("alice");

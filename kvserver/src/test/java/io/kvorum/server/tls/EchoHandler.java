@@ -3,7 +3,7 @@ package io.kvorum.server.tls;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 
-/// Sends back whatever it reads, and closes the connection on an error.
+/// Echoes its input and closes the connection on error.
 final class EchoHandler extends ChannelInboundHandlerAdapter {
   @Override
   public void channelRead(ChannelHandlerContext context, Object message) {

@@ -40,8 +40,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
-/// Two members that connect to each other with certificates. Linux gives this machine all addresses
-/// from 127.0.0.1 to 127.255.255.254. Connections come from 127.0.0.1.
+/// Tests mutual TLS between two members. On Linux, 127.0.0.1 to 127.255.255.254 are all local
+/// addresses; connections originate from 127.0.0.1.
 class PeerTlsIT {
   private static final Logger LOG = (Logger) LoggerFactory.getLogger("io.kvorum");
   private static final MemberId FIRST = new MemberId(1);
@@ -82,7 +82,7 @@ class PeerTlsIT {
     }
   }
 
-  /// A member with its whole transport.
+  /// A member with a complete peer transport.
   private final class Node implements PeerListener {
     private final MemberId self;
     private final BlockingQueue<String> events = new LinkedBlockingQueue<>();
@@ -101,7 +101,7 @@ class PeerTlsIT {
       opened.push(transport);
     }
 
-    /// Listens at a URL like `https://127.0.0.1`, on a free port.
+    /// Listens on a free port at a URL such as `https://127.0.0.1`.
     Node listen(String url) throws IOException {
       PeerAddress free = PeerAddress.parse(url + ":0").orElseThrow().resolved();
       PeerServer server =
@@ -211,11 +211,11 @@ class PeerTlsIT {
     assertThat(lines.containing("rejected connection on peer endpoint"))
         .first()
         .asString()
-        .contains("it does not come from an address of its certificate");
+        .contains("the remote address does not match the certificate");
     assertThat(second.started.getFirst().rejectedConnections()).isPositive();
   }
 
-  /// Member 1 has another host in its URL, and member 2 knows it.
+  /// Creates member 2, configured with a different host in member 1's URL.
   private Node secondThatKnowsFirstElsewhere(boolean checksAddresses) throws Exception {
     Node second =
         new Node(SECOND, authority.configOf(authority.issue("second", HERE), checksAddresses))
@@ -236,7 +236,7 @@ class PeerTlsIT {
     assertThat(lines.containing("rejected connection on peer endpoint"))
         .first()
         .asString()
-        .contains("is not one of the member as which it is used, at 127.0.0.2");
+        .contains("does not match the member's peer hosts 127.0.0.2");
     assertThatThrownBy(() -> liar.transport.snapshots().open(SECOND))
         .hasMessageContaining("wrong certificate");
     assertThat(snapshots).hasValue(0);
@@ -315,7 +315,7 @@ class PeerTlsIT {
         .contains("a TLS handshake, but this port speaks plain text");
   }
 
-  /// It trusts the authorities of the JDK, which do not know ours.
+  /// Such a member uses the JDK's default trust store, which lacks the test CA.
   @Test
   void memberWithoutCertificates_usesTlsOnlyToConnectToEncryptedAddresses() throws Exception {
     TlsConfig.Trust everybody =

@@ -34,8 +34,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/// Certificate files that change while connections are open (decision 27). The other end never
-/// closes a connection by itself.
+/// Tests certificate rotation while connections are open (decision 27). The remote end never
+/// initiates a close.
 @ParameterizedClass
 @EnumSource(Tls.Side.class)
 class RenewalIT {
@@ -185,13 +185,13 @@ class RenewalIT {
     }
   }
 
-  /// Connects with this certificate, and returns when the server has accepted it.
+  /// Connects with the certificate and waits for the server to accept it.
   private Channel connect(X509Bundle own) throws Exception {
     SslHandler handler =
         SslContextBuilder.forClient()
             .keyManager(own.getKeyPair().getPrivate(), own.getCertificatePath())
             .trustManager(InsecureTrustManagerFactory.INSTANCE)
-            .protocols("TLSv1.2") // here, the handshake ends only when the server accepts
+            .protocols("TLSv1.2") // in TLS 1.2 the handshake completes only once the server accepts
             .build()
             .newHandler(ByteBufAllocator.DEFAULT);
     Channel channel =
@@ -217,7 +217,7 @@ class RenewalIT {
   private static void awaitTrue(BooleanSupplier fact) throws InterruptedException {
     long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(PATIENCE_SECONDS);
     while (!fact.getAsBoolean()) {
-      assertThat(System.nanoTime()).as("time is up").isLessThan(deadline);
+      assertThat(System.nanoTime()).as("timed out").isLessThan(deadline);
       Thread.sleep(50);
     }
   }

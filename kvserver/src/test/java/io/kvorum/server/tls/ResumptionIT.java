@@ -21,7 +21,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/// A resumed TLS session sends no certificate, but is only as valid as the one that it began with.
+/// A resumed TLS session sends no certificate, but must not outlive the certificate of the original
+/// handshake.
 class ResumptionIT {
   @TempDir Path directory;
 

@@ -21,7 +21,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class SelfSignedCertificateTest {
   @TempDir private Path directory;
 
-  /// Certificates write years from 2050 on in another form.
+  /// X.509 encodes years from 2050 onward in a different format.
   @ParameterizedTest
   @ValueSource(ints = {1, 10, 60})
   void namesItsHostsAndIsSignedWithItsOwnKey(int years) throws Exception {

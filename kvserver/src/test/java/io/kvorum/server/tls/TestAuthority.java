@@ -23,13 +23,13 @@ import org.bouncycastle.cert.X509v2CRLBuilder;
 import org.bouncycastle.operator.ContentSigner;
 import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 
-/// An authority for certificates that exists only for a test. It writes PEM files.
+/// A throwaway CA that writes PEM files.
 public final class TestAuthority {
   private final Path directory;
   private final X509Bundle root;
   private final Engine engine;
 
-  /// The implementations of TLS, each with a curve whose keys make a member use it.
+  /// The TLS providers, each with a curve whose keys select it.
   public enum Engine {
     BORING_SSL("secp256r1"),
     JDK("secp521r1");
@@ -45,7 +45,7 @@ public final class TestAuthority {
     this(directory, Engine.BORING_SSL);
   }
 
-  /// @param engine what members use who present a certificate of this authority
+  /// @param engine the TLS provider that certificates issued by this CA select
   public TestAuthority(Path directory, Engine engine) throws Exception {
     this.engine = engine;
     this.directory = Files.createDirectories(directory);
@@ -57,7 +57,7 @@ public final class TestAuthority {
     Files.writeString(certificate(), root.getCertificatePEM());
   }
 
-  /// The file with the certificate of the authority itself.
+  /// Returns the path of the CA certificate.
   public Path certificate() {
     return directory.resolve("authority.pem");
   }
@@ -110,7 +110,7 @@ public final class TestAuthority {
     }
   }
 
-  /// Returns the settings of a client that presents a certificate, and trusts this authority.
+  /// Returns a client context that presents a certificate and trusts this CA.
   public SSLContext contextOf(String commonName) throws Exception {
     return contextOf(certificateOf(commonName));
   }
@@ -130,7 +130,7 @@ public final class TestAuthority {
     return context;
   }
 
-  /// Writes a list that revokes these certificates.
+  /// Writes a CRL that revokes the given certificates.
   @SuppressWarnings("JavaUtilDate") // the builder takes no other type
   void revoke(Path list, X509Bundle... revoked) throws Exception {
     X509v2CRLBuilder entries = new X509v2CRLBuilder(new X500Name("CN=test authority"), new Date());
@@ -143,7 +143,8 @@ public final class TestAuthority {
     Files.write(list, entries.build(signer).getEncoded());
   }
 
-  /// The settings of a member that presents this certificate, and demands one of this authority.
+  /// Returns a member configuration that presents the certificate and requires one issued by this
+  /// CA.
   public TlsConfig configOf(TlsConfig.KeyPair presented, boolean checksAddresses) {
     return new TlsConfig(
         Optional.of(presented),

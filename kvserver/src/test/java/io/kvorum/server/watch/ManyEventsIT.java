@@ -21,9 +21,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Sends the events of a large revision over a real connection, without gRPC's own buffers
-/// (decision 20). The tests also confirm what [io.kvorum.server.net.CallStream] assumes about
-/// grpc-java and Netty.
+/// Sends a large revision over a real connection, bypassing gRPC's buffers (decision 20). Also
+/// verifies the assumptions that [io.kvorum.server.transport.CallStream] makes about grpc-java and
+/// Netty.
 class ManyEventsIT {
   private static final int KEYS = 20_000;
   private static final int FRAGMENT_BYTES = 2 << 20;

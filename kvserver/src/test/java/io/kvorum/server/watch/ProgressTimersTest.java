@@ -19,7 +19,7 @@ class ProgressTimersTest {
   private final ManualLoop loop = new ManualLoop();
   private final List<String> ticks = new ArrayList<>();
 
-  /// Keeps the scheduled tasks until the test runs them with [#elapse].
+  /// Holds scheduled tasks until the test calls [#elapse].
   private static final class ManualTimer extends ScheduledThreadPoolExecutor {
     private final Queue<Runnable> due = new ArrayDeque<>();
     private final List<Long> delaysMillis = new ArrayList<>();

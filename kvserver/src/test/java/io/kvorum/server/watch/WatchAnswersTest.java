@@ -17,7 +17,7 @@ import java.util.Collections;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/// How events are framed (spec/api.md §3.3 "Fragment").
+/// Tests event framing (spec/api.md §3.3 "Fragment").
 class WatchAnswersTest {
   private static final int LIMIT = 1_000;
   private static final WatchMessage.Delivered PLAIN = new WatchMessage.Delivered(5, false, false);

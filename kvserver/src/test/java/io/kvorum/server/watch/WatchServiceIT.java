@@ -28,7 +28,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Watches over a real connection (spec/api.md §3.3; case numbers of spec/api.md §8).
+/// Tests watches over a real connection (spec/api.md §3.3). Case numbers refer to spec/api.md §8.
 class WatchServiceIT {
   private static final String LARGE = "x".repeat(1 << 20);
   private static final int FRAGMENT_BYTES = 2 << 20;
@@ -110,12 +110,12 @@ class WatchServiceIT {
                 .build());
   }
 
-  /// Nobody asks the service to judge again here: the event alone ends the stream.
+  /// No reauthorization is triggered here; the event alone closes the stream.
   @Test
   void rightLost_eventWithheld_endsTheStream() throws Exception {
     WatchTestClient client = watching(key("k"));
 
-    member.apply(new AuthRecords()::store); // turns access control on, and the client is nobody
+    member.apply(new AuthRecords()::store); // enables auth; the client is anonymous
     member.put("k", "secret");
 
     Status end = client.closed();

@@ -18,7 +18,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/// One watch stream of a client that reads only as many responses as the test allows.
+/// A watch stream with manual flow control.
 final class WatchTestClient {
   static final int EVERYTHING = Integer.MAX_VALUE;
   private static final long PATIENCE_SECONDS = 60;

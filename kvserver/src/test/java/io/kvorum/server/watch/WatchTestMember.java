@@ -43,7 +43,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 
-/// A store, a watch hub and the watch service on a real port. The test itself applies the writes.
+/// A store, a watch hub and the watch service on a real port. Tests apply writes directly.
 final class WatchTestMember implements AutoCloseable {
   static final int MAX_REQUEST_BYTES = 1_572_864;
   static final long CLUSTER_ID = 0xcafe;
@@ -123,7 +123,7 @@ final class WatchTestMember implements AutoCloseable {
     await(() -> hub.counts().sentEvents() >= count);
   }
 
-  /// Waits until no read of the store is open.
+  /// Waits until the store has no open reads.
   void awaitNothingOpen() {
     await(() -> store.openReads() == 0);
   }

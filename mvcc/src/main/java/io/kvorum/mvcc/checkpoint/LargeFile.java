@@ -8,17 +8,17 @@ import java.nio.channels.FileChannel;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 
-/// Writes files of any size in small steps, because the syncs of the log wait for all that the disk
-/// has to do before them (decision 18).
+/// Writes large files with incremental fsyncs, because a WAL fsync has to wait for all I/O queued
+/// ahead of it (decision 18).
 public final class LargeFile {
   private static final long UNSYNCED_BYTES = 1 << 20;
 
   private LargeFile() {}
 
-  /// Returns a stream that writes to a file from its position on. Another thread syncs every MiB
-  /// while the next one is written. Otherwise the system would collect hundreds of them, and then
-  /// write all at once. [OutputStream#flush] waits for the last sync, whose failure nobody else
-  /// would notice.
+  /// Returns a stream that writes to `file` from its current position. Each MiB is fsynced in the
+  /// background while the next is written; otherwise the kernel would accumulate hundreds of MiB of
+  /// dirty pages and write them in one burst. [OutputStream#flush] waits for the last fsync, whose
+  /// failure would otherwise go unnoticed.
   public static OutputStream output(FileChannel file) {
     return new OutputStream() {
       private CompletableFuture<Void> sync = CompletableFuture.completedFuture(null);

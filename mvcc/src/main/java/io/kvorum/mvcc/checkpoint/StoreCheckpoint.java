@@ -25,9 +25,9 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/// A checkpoint of a store ([io.kvorum.mvcc.MvccStore#checkpoint]) that is open for reading.
+/// A reader for a store checkpoint ([io.kvorum.mvcc.MvccStore#checkpoint]).
 ///
-/// What may be as large as the store is given to a [Receiver] piece by piece. Used by one thread.
+/// Unbounded data is streamed to a [Receiver]. Not thread-safe.
 public final class StoreCheckpoint implements AutoCloseable {
   private static final int SORT_BYTES = 8 << 20;
   private static final byte[] FIRST = {};
@@ -35,7 +35,7 @@ public final class StoreCheckpoint implements AutoCloseable {
   private final CheckpointView view;
   private final CheckpointFacts facts;
   private final Path temporary;
-  private @Nullable VersionSort kept; // null until compacted versions have been sorted
+  private @Nullable VersionSort kept; // lazily built from the compacted versions
 
   private StoreCheckpoint(CheckpointView view, Path temporary) {
     this.temporary = temporary;
@@ -43,15 +43,15 @@ public final class StoreCheckpoint implements AutoCloseable {
     this.facts = CheckpointFacts.of(view);
   }
 
-  /// Takes one value after the other.
+  /// A consumer that can throw [IOException].
   @FunctionalInterface
   public interface Receiver<T> {
     void take(T next) throws IOException;
   }
 
-  /// One version of a key.
+  /// A version of a key.
   ///
-  /// @param pair of a delete only the key and the revision
+  /// @param pair the key-value; for a delete, only the key and revision are set
   public record Version(Revision revision, Change.Kind kind, KeyValue pair) {
     static Version of(byte[] key, StoredRecord record) {
       Revision revision = new Revision(record.modMain(), record.modSub());
@@ -65,9 +65,9 @@ public final class StoreCheckpoint implements AutoCloseable {
   }
 
   /// Opens the checkpoint in `directory`. Throws [io.kvorum.mvcc.rocks.StoreUnusable] or
-  /// [StorageFailure] if that is impossible.
+  /// [StorageFailure] on failure.
   ///
-  /// @param temporary a directory for the files that RocksDB and sorting need meanwhile
+  /// @param temporary a scratch directory for RocksDB and the external sort
   public static StoreCheckpoint open(Path directory, Path temporary) {
     CheckpointView view = CheckpointView.open(directory, temporary);
     try {
@@ -82,7 +82,7 @@ public final class StoreCheckpoint implements AutoCloseable {
     return facts;
   }
 
-  /// The records of users and roles.
+  /// Returns the user and role records.
   public NavigableMap<ByteString, ByteString> auth() {
     NavigableMap<ByteString, ByteString> records = new TreeMap<>(KeyOrder.KEY_ORDER);
     try (RowCursor rows = AuthTable.all(view)) {
@@ -95,7 +95,7 @@ public final class StoreCheckpoint implements AutoCloseable {
     return records;
   }
 
-  /// Passes on all leases, ordered by their ids as unsigned numbers.
+  /// Streams all leases, ordered by unsigned ID.
   public void leases(Receiver<LeaseRecord> receiver) throws IOException {
     try (RowCursor rows = LeaseTable.rows(view)) {
       for (; rows.isValid(); rows.next()) {
@@ -106,12 +106,12 @@ public final class StoreCheckpoint implements AutoCloseable {
     }
   }
 
-  /// Passes on everything that can still be read of the keys, in the order of revisions
-  /// (spec/snapshot-file.md §4): of each key that is live at the compacted revision its newest
-  /// version up to there, the deletes of that revision, and every change after it.
+  /// Streams all readable versions in revision order (spec/snapshot-file.md §4): the version of
+  /// each key that is live at the compacted revision, the deletes at that revision, and all later
+  /// changes.
   ///
-  /// The first call sorts what was compacted, and later calls use the result. After a failure, the
-  /// checkpoint can only be closed.
+  /// The first call sorts the compacted versions, and later calls reuse the result. After a
+  /// failure, the checkpoint can only be closed.
   public void versions(Receiver<Version> receiver) throws IOException {
     long compacted = Math.max(0, facts.compacted());
     HistoryTable history = new HistoryTable(view);
@@ -133,8 +133,9 @@ public final class StoreCheckpoint implements AutoCloseable {
     }
   }
 
-  /// Adds the versions up to the compacted revision. Those of keys that have not changed since are
-  /// in `latest`. The others were replaced, and are in the entry of the first change after it.
+  /// Adds the versions at or below the compacted revision. Keys unchanged since then are read from
+  /// the `latest` column family; for the rest, the version is the previous record in the first
+  /// later history entry.
   private void addKept(long compacted, HistoryTable history, VersionSort sort) throws IOException {
     try (RowCursor rows = view.scan(Family.LATEST, FIRST, null)) {
       for (; rows.isValid(); rows.next()) {

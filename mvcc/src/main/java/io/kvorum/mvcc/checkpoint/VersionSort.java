@@ -18,19 +18,18 @@ import java.util.List;
 import java.util.PriorityQueue;
 import java.util.Set;
 
-/// Sorts versions of keys by revision, however many there are, with bounded memory.
+/// An external merge sort that orders key versions by revision in bounded memory.
 ///
-/// This is an external merge sort. Versions are collected in memory. When it is full, they are
-/// sorted and appended to a file as a run. In the end all runs are read at the same time, each
-/// through a small buffer, and the earliest of their next versions is taken. Until then only its
-/// revision is read, because a large value for each run might not fit into the heap. In the file
-/// and in memory, a version is a row:
+/// Versions are buffered in memory, and each full buffer is sorted and spilled to a file as a run.
+/// The runs are then combined in a k-way merge, each through a small buffer. The merge reads only
+/// the revision of each run's next version until it is selected, because one large value per run
+/// might not fit on the heap. Rows have the same layout in memory and on disk:
 ///
 /// ```
 /// main 8 B | sub 4 B | key size 4 B | record size 4 B | key | record
 /// ```
 ///
-/// Used by one thread.
+/// Not thread-safe.
 final class VersionSort implements Closeable {
   private static final int HEAD_BYTES = Long.BYTES + 3 * Integer.BYTES;
   private static final int MIN_BUFFER_BYTES = 4 << 10;
@@ -43,11 +42,11 @@ final class VersionSort implements Closeable {
   private ByteBuffer rows;
   private long fileBytes;
 
-  /// The place of a version in memory. It repeats the revision, so that sorting need not read from
-  /// all over that memory.
+  /// The location of a version in the buffer. The revision is duplicated here to avoid random
+  /// memory access while sorting.
   private record Row(long main, int sub, int start, int size) {}
 
-  /// A sorted part of the file.
+  /// A sorted run in the spill file.
   private record Run(long from, int count) {}
 
   /// @param path a temporary file to create; it is deleted on [#close] or when the process exits
@@ -66,7 +65,7 @@ final class VersionSort implements Closeable {
     this.rows = ByteBuffer.allocate(memoryBytes);
   }
 
-  /// Makes the buffer this large at least. It must be empty.
+  /// Grows the buffer, which must be empty, to at least `bytes`.
   private void require(int bytes) {
     if (bytes > rows.capacity()) {
       rows = ByteBuffer.allocate(bytes);
@@ -107,8 +106,8 @@ final class VersionSort implements Closeable {
     rows.clear();
   }
 
-  /// Passes on all versions in the order of their revisions. This can be repeated, but nothing can
-  /// be added any more.
+  /// Streams all versions in revision order. Can be called repeatedly, but no versions can be added
+  /// afterward.
   void forEach(Receiver<Version> receiver) throws IOException {
     endRun();
     out.flush();
@@ -127,10 +126,10 @@ final class VersionSort implements Closeable {
     }
   }
 
-  /// Reads a run one version at a time. `main` and `sub` are the revision of the next one.
+  /// Reads a run sequentially. `main` and `sub` hold the revision of the next version.
   private final class RunReader {
     private final ByteBuffer buffer;
-    private long position; // in the file, of the first byte after the buffer
+    private long position; // file offset of the first unbuffered byte
     private int left;
     private long main;
     private int sub;
@@ -142,7 +141,7 @@ final class VersionSort implements Closeable {
       readRevision();
     }
 
-    /// Leaves the rest of the row's head in the buffer.
+    /// Leaves the rest of the row header in the buffer.
     private void readRevision() throws IOException {
       while (buffer.remaining() < HEAD_BYTES) {
         readMore();
@@ -177,7 +176,7 @@ final class VersionSort implements Closeable {
     private void readMore() throws IOException {
       int bytes = file.read(buffer.compact(), position);
       if (bytes < 0) {
-        throw new EOFException("the file with sorted versions ends too early");
+        throw new EOFException("unexpected end of sort spill file");
       }
       position += bytes;
       buffer.flip();

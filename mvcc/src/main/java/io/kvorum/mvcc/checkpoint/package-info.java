@@ -1,10 +1,10 @@
-/// Reads the whole state of a store, with its history, in the order in which a backup needs it.
+/// Reads a store's full state and history in the order required for a backup.
 ///
-/// A compaction may drop the files of history under a reader of the running store, but not under
-/// one of a checkpoint, whose files are hard links of its own. Any thread; nothing here touches the
-/// running store.
+/// Compaction can drop history files from under a reader of the live store, but not from a
+/// checkpoint, which holds its own hard links. Usable from any thread; nothing here touches the
+/// live store.
 ///
-/// Start reading at [io.kvorum.mvcc.checkpoint.StoreCheckpoint].
+/// Start with [io.kvorum.mvcc.checkpoint.StoreCheckpoint].
 @NullMarked
 package io.kvorum.mvcc.checkpoint;
 

@@ -2,7 +2,8 @@ package io.kvorum.mvcc.rocks;
 
 import org.jspecify.annotations.Nullable;
 
-/// The family `auth`: users, roles and switches. The auth store chooses keys and values.
+/// Accessors for the `auth` column family, which holds users, roles and flags. The auth store
+/// defines the key and value formats.
 public final class AuthTable {
   private static final byte[] FIRST = {};
 
@@ -20,7 +21,7 @@ public final class AuthTable {
     batch.remove(Family.AUTH, key);
   }
 
-  /// All rows in key order. The caller closes the cursor.
+  /// Returns a cursor over all rows in key order. The caller must close it.
   public static RowCursor all(StateView view) {
     return view.scan(Family.AUTH, FIRST, null);
   }

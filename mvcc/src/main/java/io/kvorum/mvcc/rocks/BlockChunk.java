@@ -2,10 +2,10 @@ package io.kvorum.mvcc.rocks;
 
 import java.util.Arrays;
 
-/// Some neighbouring blocks with the sum of their counts. It may be changed only before it is
-/// published; then it is immutable, and the ledger works on a copy (mvcc-N3).
+/// A run of adjacent blocks and their total key count. Copy-on-write: a chunk is immutable once
+/// published (mvcc-N3).
 final class BlockChunk {
-  /// A chunk with more blocks than this is split in two.
+  /// A chunk is split in two when it exceeds this many blocks.
   static final int MAX_BLOCKS = 128;
 
   private byte[][] fences;
@@ -60,7 +60,7 @@ final class BlockChunk {
     shared = true;
   }
 
-  /// The last block whose fence is not after `key`; −1 if all fences are after it.
+  /// Returns the last block whose fence key is at or before `key`, or −1 if there is none.
   int blockOf(byte[] key) {
     int low = 0;
     int high = size - 1;

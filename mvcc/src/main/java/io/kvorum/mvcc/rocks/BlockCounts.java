@@ -4,11 +4,10 @@ import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// The number of live keys in each block of the key space, in one published state (spec/mvcc.md
-/// §9).
+/// The live key count of each block of the key space, for one published state (spec/mvcc.md §9).
 ///
-/// Immutable, with two levels: chunks with their sums, and blocks with their counts. To count a
-/// range, it adds up whole chunks and blocks, and scans the keys of at most two blocks.
+/// An immutable two-level index of chunks and blocks. Counting a range sums whole chunks and blocks
+/// and scans at most two partial blocks.
 public final class BlockCounts {
   private final BlockChunk[] chunks;
 
@@ -20,8 +19,8 @@ public final class BlockCounts {
     return chunks.clone();
   }
 
-  /// The number of live keys in `[from, end)`. `view` must show the same state as these counts
-  /// (mvcc-N2).
+  /// Returns the number of live keys in `[from, end)`. `view` must reflect the same state as these
+  /// counts (mvcc-N2).
   public long count(StateView view, byte[] from, byte @Nullable [] end) {
     if (!KeyLayout.isBefore(from, end)) {
       return 0;
@@ -40,8 +39,8 @@ public final class BlockCounts {
     return count + countFromFence(view, chunk, block, end);
   }
 
-  /// Whether the blocks that overlap `[from, end)` contain at least `keys` live keys. Scans
-  /// nothing.
+  /// Returns whether the blocks overlapping `[from, end)` contain at least `keys` live keys. Does
+  /// not scan.
   public boolean mayHold(byte[] from, byte @Nullable [] end, int keys) {
     int chunk = chunkOf(from);
     int block = chunks[chunk].blockOf(from);
@@ -61,7 +60,7 @@ public final class BlockCounts {
     return count >= keys;
   }
 
-  /// Counts from the start of a block to `end`. `atBlock` may be one past the last block of its
+  /// Counts from the start of a block to `end`. `atBlock` can be one past the last block of its
   /// chunk.
   private long countFromFence(StateView view, int atChunk, int atBlock, byte @Nullable [] end) {
     long count = 0;
@@ -86,7 +85,7 @@ public final class BlockCounts {
     return count;
   }
 
-  /// Whether the blocks before `fence` are completely below `end`; `null` is no bound.
+  /// Returns whether the blocks before `fence` lie entirely below `end`; `null` means unbounded.
   private static boolean endsWithin(byte @Nullable [] fence, byte @Nullable [] end) {
     return end == null || (fence != null && Arrays.compareUnsigned(fence, end) <= 0);
   }

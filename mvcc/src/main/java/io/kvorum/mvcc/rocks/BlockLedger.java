@@ -6,14 +6,14 @@ import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// Keeps the counts of the blocks up to date when keys are created and deleted, in memory and in
-/// the family `count`. It writes them in the same batch as the keys (mvcc-N1). Owned by the thread
-/// `apply`.
+/// Maintains the per-block key counts, in memory and in the `count` column family, as keys are
+/// created and deleted. Counts are written in the same batch as the keys (mvcc-N1). Confined to the
+/// `apply` thread.
 ///
-/// Splits and merges depend only on the order of creates and deletes, so all members have the same
-/// fences.
+/// Splits and merges depend only on the sequence of creates and deletes, so all members have the
+/// same fence keys.
 public final class BlockLedger implements KeyCounter {
-  /// The number of keys that a block should contain. Part of the format: members must agree on it.
+  /// The target number of keys per block. Part of the format: all members must use the same value.
   public static final int TARGET = 512;
 
   private static final byte[] FIRST_FENCE = {};
@@ -25,12 +25,12 @@ public final class BlockLedger implements KeyCounter {
   private BlockCounts published;
   private boolean changed;
 
-  // The count that has changed last. A large command changes one block hundreds of times in a row,
-  // and only the last count needs to be written.
+  // The most recently changed count, buffered because a large command updates the same block
+  // hundreds of times in a row and only the final value needs to be written.
   private byte @Nullable [] unstoredFence;
   private int unstoredCount;
 
-  /// Loads the counts that `batch` sees.
+  /// Loads the counts visible to `batch`.
   public BlockLedger(StateBatch batch, int target) {
     this.batch = batch;
     this.target = target;
@@ -87,7 +87,7 @@ public final class BlockLedger implements KeyCounter {
     int block = blocks.blockOf(key);
     blocks.add(block, -1);
     int left = blocks.count(block);
-    Invariant.check(left >= 0, "the count of a block fell to %d", left);
+    Invariant.check(left >= 0, "negative block count: %d", left);
     if (left > target / 2 || !mergeLeft(chunk, block)) {
       note(blocks, block);
     }
@@ -109,7 +109,7 @@ public final class BlockLedger implements KeyCounter {
     }
   }
 
-  /// The key at `position` in a block, which must contain exactly `total` keys.
+  /// Returns the key at `position` in a block, which must contain exactly `total` keys.
   private byte[] medianKey(byte[] fence, byte @Nullable [] end, int position, int total) {
     byte[] median = FIRST_FENCE;
     int found = 0;
@@ -127,7 +127,7 @@ public final class BlockLedger implements KeyCounter {
     return median;
   }
 
-  /// Merges a small block into its left neighbour, if there is one with enough room.
+  /// Merges a small block into its left neighbor, if it has one with enough capacity.
   private boolean mergeLeft(int chunk, int block) {
     int leftChunk = block > 0 ? chunk : chunk - 1;
     if (leftChunk < 0) {
@@ -159,7 +159,7 @@ public final class BlockLedger implements KeyCounter {
     unstoredCount = blocks.count(block);
   }
 
-  /// Adds the count that has changed last to the batch. Must be called before the batch is written.
+  /// Adds the buffered count to the batch. Must be called before the batch is written.
   public void store() {
     if (unstoredFence != null) {
       batch.put(Family.COUNT, unstoredFence, encode(unstoredCount));
@@ -206,12 +206,12 @@ public final class BlockLedger implements KeyCounter {
     return own;
   }
 
-  /// The current counts, for the owner's own reads within a batch. They must not be kept.
+  /// Returns the current counts for reads within the batch. The result must not be retained.
   public BlockCounts current() {
     return changed ? new BlockCounts(chunks) : published;
   }
 
-  /// The current counts, which later changes do not affect.
+  /// Returns an immutable snapshot of the current counts.
   public BlockCounts publish() {
     if (changed) {
       published = share(chunks);
@@ -227,7 +227,7 @@ public final class BlockLedger implements KeyCounter {
     return new BlockCounts(chunks);
   }
 
-  /// Returns to the counts that were published last.
+  /// Reverts to the last published counts.
   public void revert() {
     unstoredFence = null;
     if (changed) {

@@ -6,10 +6,10 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/// Adds many rows to `history`, each behind all others, for [BulkRows].
+/// Bulk-loads rows into the `history` column family for [BulkRows]. Rows must arrive in key order.
 ///
-/// One thread appends them to a file while further rows arrive, and another one makes the previous
-/// file durable. Used by one thread.
+/// Writes are pipelined: one background thread appends to an SST file while another makes the
+/// previous file durable. Not thread-safe.
 final class BulkHistory implements AutoCloseable {
   private static final long PIECE_BYTES = 1 << 20;
   private static final long FILE_BYTES = 64 << 20;
@@ -20,7 +20,7 @@ final class BulkHistory implements AutoCloseable {
   private List<Map.Entry<byte[], byte[]>> rows = new ArrayList<>();
   private long bytes;
 
-  // Used between two appends, or by the one that runs.
+  // Accessed only by the running append, or between appends.
   private @Nullable NewFile file;
   private long fileBytes;
 
@@ -62,7 +62,7 @@ final class BulkHistory implements AutoCloseable {
     fileBytes = 0;
   }
 
-  /// Makes all rows a durable part of the database. More may follow.
+  /// Ingests all rows so far and makes them durable. More rows can be added afterward.
   void finish() {
     if (!rows.isEmpty()) {
       append();

@@ -9,15 +9,15 @@ import java.util.BitSet;
 import java.util.Deque;
 import org.jspecify.annotations.Nullable;
 
-/// Fills an empty database with many rows, in less time than batches need.
+/// Bulk-loads an empty database through SST ingestion, which is faster than write batches.
 ///
-/// Rows are collected in memory. When there are enough of them, another thread sorts them and
-/// writes one file for each family, which becomes a part of the database as it is. From batches,
-/// RocksDB would insert each row into a sorted list first, and write the list to a file later.
+/// Rows are buffered in memory. When a buffer fills, a background thread sorts it, writes one SST
+/// file per column family, and ingests the files. This bypasses the memtable inserts and flushes
+/// that write batches would incur.
 ///
-/// The rows of `history` arrive in their order, so that [BulkHistory] need not collect them.
+/// History rows arrive already sorted, so they go straight to [BulkHistory].
 ///
-/// Used by one thread. Nothing counts before [#finish()].
+/// Not thread-safe. Nothing is guaranteed to be persisted until [#finish()].
 public final class BulkRows implements RowChanges, AutoCloseable {
   private static final int PIECES = 8;
   private static final long MOST_PIECE_BYTES = 1 << 28;
@@ -30,16 +30,16 @@ public final class BulkRows implements RowChanges, AutoCloseable {
   private final BulkHistory history;
   private final EarlyWrites writes = new EarlyWrites();
 
-  /// The hashes of all keys but those of history. Most keys of a store are new when they are looked
-  /// up, and then nothing has to be read.
+  /// A hash filter over all non-history keys. Most lookups are for new keys, and the filter lets
+  /// them skip the read.
   private final BitSet known = new BitSet(1 << KNOWN_BITS);
 
-  /// The newest one is being filled, and the one before may be being written. The others are in the
-  /// database, but a lookup there takes ten times as long.
+  /// Newest first. The first buffer is being filled, and the second may be flushing. The rest have
+  /// been ingested and serve as a cache, since database lookups are much slower.
   private final Deque<CollectedRows> pieces = new ArrayDeque<>();
 
-  /// @param db remains the caller's, and must be empty
-  /// @param memoryBytes how much may be collected. An eighth of it is written at a time
+  /// @param db an empty database; the caller retains ownership
+  /// @param memoryBytes the total buffer size, flushed one eighth at a time
   public BulkRows(StateDb db, long memoryBytes) {
     db.expectManyRows();
     this.db = db;
@@ -80,7 +80,7 @@ public final class BulkRows implements RowChanges, AutoCloseable {
   @Override
   public byte @Nullable [] get(Family family, byte[] key) {
     if (family == Family.HISTORY) {
-      history.finish(); // seldom needed: a revision has changed this key twice
+      history.finish(); // rare: a revision modified this key twice
       return db.get(family, key);
     }
     if (!known.get(bitOf(key))) {
@@ -101,7 +101,7 @@ public final class BulkRows implements RowChanges, AutoCloseable {
     return db.scan(family, from, end, null);
   }
 
-  /// Starts to write what was collected, as soon as the piece before it is written.
+  /// Starts flushing the active buffer once the previous flush has completed.
   private void write() {
     CollectedRows piece = pieces.getFirst();
     writes.begin(
@@ -112,8 +112,8 @@ public final class BulkRows implements RowChanges, AutoCloseable {
     pieces.addFirst(emptyPiece());
   }
 
-  /// Takes the oldest piece if there is no memory for another one. Large rows may have used up the
-  /// memory of several.
+  /// Recycles the oldest buffer if the budget does not allow another. Large rows can grow a buffer
+  /// to several times its normal size.
   private CollectedRows emptyPiece() {
     CollectedRows empty = null;
     long bytes = pieces.stream().mapToLong(CollectedRows::capacity).sum();
@@ -128,14 +128,14 @@ public final class BulkRows implements RowChanges, AutoCloseable {
     return empty;
   }
 
-  /// Makes everything durable. More rows may follow.
+  /// Makes all rows so far durable. More rows can be added afterward.
   public void finish() {
     write();
     history.finish();
     writes.finish();
   }
 
-  /// Waits until nothing is written any more, and drops what was collected since then.
+  /// Waits for in-flight writes and discards any unflushed rows.
   @Override
   public void close() {
     writes.close();

@@ -1,8 +1,8 @@
 package io.kvorum.mvcc.rocks;
 
-/// Decodes one value from front to back, and refuses to read past its end (spec/mvcc.md §2).
+/// A sequential, bounds-checked decoder for a stored value (spec/mvcc.md §2).
 ///
-/// All bytes from the disk are checked here, and trusted afterwards.
+/// All bytes read from disk are validated here and trusted afterward.
 final class ByteReader {
   private static final int MAX_VARINT_BYTES = 10;
 
@@ -29,7 +29,7 @@ final class ByteReader {
     return bytes[position++] & 0xff;
   }
 
-  /// Unsigned LEB128 in its shortest form. All values fit 63 bits.
+  /// Reads a canonical unsigned LEB128 value of at most 63 bits.
   long varint() {
     long value = 0;
     for (int shift = 0; shift < 7 * MAX_VARINT_BYTES; shift += 7) {
@@ -48,7 +48,7 @@ final class ByteReader {
   int varint31() {
     long value = varint();
     if (value > Integer.MAX_VALUE) {
-      throw StorageFailure.damaged("number %d does not fit 31 bits", value);
+      throw StorageFailure.damaged("varint %d does not fit in 31 bits", value);
     }
     return (int) value;
   }
@@ -60,7 +60,7 @@ final class ByteReader {
     return value;
   }
 
-  /// Skips `length` bytes and returns where they start.
+  /// Skips `length` bytes and returns their start offset.
   int skip(int length) {
     need(length);
     int from = position;
@@ -70,14 +70,14 @@ final class ByteReader {
 
   void expectEnd() {
     if (position != end) {
-      throw StorageFailure.damaged("a value is %d bytes too long", end - position);
+      throw StorageFailure.damaged("value has %d trailing bytes", end - position);
     }
   }
 
   private void need(int length) {
     if (length > end - position) {
       throw StorageFailure.damaged(
-          "a value ends too early: %d bytes are needed, %d are left", length, end - position);
+          "truncated value: %d bytes required, %d remaining", length, end - position);
     }
   }
 }

@@ -3,7 +3,7 @@ package io.kvorum.mvcc.rocks;
 import com.google.protobuf.ByteString;
 import io.kvorum.invariant.Invariant;
 
-/// Fills an array whose exact size was computed before (spec/mvcc.md §2).
+/// A sequential encoder into an array of precomputed size (spec/mvcc.md §2).
 final class ByteWriter {
   private final byte[] bytes;
   private int position;

@@ -18,8 +18,7 @@ import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 
-/// A checkpoint that is open for reading. Its directory does not change, and nothing disappears
-/// from it. Used by one thread at a time.
+/// A read-only view of a checkpoint. Its files are never modified or dropped. Not thread-safe.
 public final class CheckpointView implements StateView, AutoCloseable {
   private static final long MEMORY_BYTES = 1 << 20;
   private static final int OPEN_FILES = 16;
@@ -37,10 +36,10 @@ public final class CheckpointView implements StateView, AutoCloseable {
     this.handles = handles;
   }
 
-  /// Opens the checkpoint in `directory`, and checks that all files have their full length. Throws
-  /// [StoreUnusable] if this fails.
+  /// Opens the checkpoint in `directory` and checks that no file is truncated. Throws
+  /// [StoreUnusable] on failure.
   ///
-  /// @param logDirectory the directory for RocksDB's own log
+  /// @param logDirectory the directory for RocksDB's info log
   public static CheckpointView open(Path directory, Path logDirectory) {
     DbFiles files = new DbFiles(new NativeMemory(MEMORY_BYTES));
     files
@@ -71,10 +70,10 @@ public final class CheckpointView implements StateView, AutoCloseable {
     }
   }
 
-  /// Checks the files' lengths, which RocksDB does only when it reads from a file.
+  /// Checks file sizes up front; RocksDB only does so when it reads a file.
   private void requireWholeFiles(Path directory) throws IOException {
     for (LiveFileMetaData file : db.getLiveFilesMetaData()) {
-      Path path = directory.resolve(file.fileName().substring(1)); // it begins with a slash
+      Path path = directory.resolve(file.fileName().substring(1)); // strip the leading slash
       long size = Files.size(path);
       if (size != file.size()) {
         throw new IOException(path + " has " + size + " bytes instead of " + file.size());
@@ -82,7 +81,7 @@ public final class CheckpointView implements StateView, AutoCloseable {
     }
   }
 
-  /// Reads every block of every table file. Throws [StorageFailure] if a checksum does not match.
+  /// Reads every block of every SST file. Throws [StorageFailure] on a checksum mismatch.
   public void verifyChecksums() {
     try {
       db.verifyChecksum();
@@ -91,7 +90,7 @@ public final class CheckpointView implements StateView, AutoCloseable {
     }
   }
 
-  /// The replicated facts by their owners' names.
+  /// Returns the replicated metadata, keyed by owner name.
   public SortedMap<String, byte[]> facts() {
     SortedMap<String, byte[]> facts = new TreeMap<>();
     try (RowCursor rows = scan(Family.META, FIRST, null)) {

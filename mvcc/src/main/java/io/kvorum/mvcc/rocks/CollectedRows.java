@@ -8,21 +8,21 @@ import java.util.Arrays;
 import java.util.BitSet;
 import org.jspecify.annotations.Nullable;
 
-/// The rows that [BulkRows] writes together. Their bytes are in one array, because the garbage
-/// collector would have to copy and visit so many objects again and again.
+/// A write buffer for [BulkRows]. Rows are packed into a single array, since an object per row
+/// would be expensive for the GC to trace and copy.
 ///
 /// ```
 /// bytes   ··· | family 1 B | key | value | family 1 B | key | value | ···
 ///             start        key   value   start of the next row
 /// ```
 ///
-/// Rows are numbered from 1, in the order in which they were added. A hash table with linear
-/// probing finds the newest row of each key. Several threads may read this while nobody changes it.
+/// Rows are numbered from 1 in insertion order. A linear-probing hash table maps each key to its
+/// latest row. Concurrent reads are safe in the absence of writes.
 final class CollectedRows {
   private static final Family[] FAMILIES = Family.values();
   private static final int HASH_MULTIPLIER = 0x9e3779b9;
   private static final int FREE = 0;
-  private static final int ROW_COST = 48; // of the other arrays
+  private static final int ROW_COST = 48; // per-row overhead in the index arrays
   private static final int SMALL_BYTES = 1 << 20;
   private static final int USUAL_CAPACITY = 1 << 10;
 
@@ -30,12 +30,12 @@ final class CollectedRows {
   private byte[] bytes;
   private int[] starts = new int[USUAL_CAPACITY];
   private int[] values = new int[USUAL_CAPACITY];
-  private long[] slots = new long[2 * USUAL_CAPACITY]; // hash of a key 4 B, row 4 B
+  private long[] slots = new long[2 * USUAL_CAPACITY]; // key hash 4 B, row 4 B
   private int last;
-  private final BitSet removed = new BitSet(); // from the database
-  private final BitSet replaced = new BitSet(); // by newer rows
+  private final BitSet removed = new BitSet(); // deletion markers
+  private final BitSet replaced = new BitSet(); // superseded by a later row
 
-  /// @param limit how many bytes this usually takes, with what it needs for each row
+  /// @param limit the soft size limit in bytes, including per-row overhead
   CollectedRows(int limit) {
     this.limit = limit;
     this.bytes = new byte[Math.min(limit, SMALL_BYTES)];
@@ -45,15 +45,15 @@ final class CollectedRows {
     return bytes.length;
   }
 
-  /// Whether this has room for a row. If it is empty, it has.
+  /// Returns whether the row fits. An empty buffer accepts any row.
   boolean hasRoom(byte[] key, byte[] value) {
     long size = starts[last + 1] + 1L + key.length + value.length;
     return last == 0 || size + (long) ROW_COST * last <= limit;
   }
 
-  /// Sets a row, or removes it from the database.
+  /// Adds a put or a delete.
   ///
-  /// @param value [StateBatch#REMOVED] to remove it
+  /// @param value [StateBatch#REMOVED] for a delete
   void put(Family family, byte[] key, byte[] value) {
     int row = ++last;
     if (row + 1 == starts.length) {
@@ -80,12 +80,12 @@ final class CollectedRows {
     slots[slot] = (long) hash << Integer.SIZE | row;
   }
 
-  @SuppressWarnings("EnumOrdinal") // no file contains it
+  @SuppressWarnings("EnumOrdinal") // never persisted
   private static byte numberOf(Family family) {
     return (byte) family.ordinal();
   }
 
-  /// The slot of this key, or the free one in which it belongs.
+  /// Returns the slot that holds this key, or the free slot to insert it into.
   private int slotOf(Family family, byte[] key, int hash) {
     int slot = firstSlot(hash);
     while (slots[slot] != FREE && !isAt(slots[slot], family, key, hash)) {
@@ -124,7 +124,7 @@ final class CollectedRows {
     }
   }
 
-  /// The newest value of a row, [StateBatch#REMOVED], or `null` if this does not contain the row.
+  /// Returns the key's latest value, [StateBatch#REMOVED], or `null` if it is not in this buffer.
   byte @Nullable [] get(Family family, byte[] key) {
     int row = (int) slots[slotOf(family, key, Arrays.hashCode(key))];
     if (row == FREE) {
@@ -133,7 +133,7 @@ final class CollectedRows {
     return removed.get(row) ? REMOVED : Arrays.copyOfRange(bytes, values[row], starts[row + 1]);
   }
 
-  /// Adds the rows to the database, in one file for each family.
+  /// Ingests the rows into the database as one SST file per column family.
   void writeTo(StateDb db) {
     int[] rows = sorted();
     int next = 0;
@@ -142,7 +142,8 @@ final class CollectedRows {
     }
   }
 
-  /// Writes the rows of one family, which begin at `from`. Returns where the next one begins.
+  /// Writes one column family's rows, starting at `from`. Returns the start of the next column
+  /// family.
   private int writeFamily(StateDb db, int[] rows, int from) {
     byte family = bytes[starts[rows[from]]];
     int next = from;
@@ -164,10 +165,10 @@ final class CollectedRows {
     return next;
   }
 
-  /// The newest row of each key, in the order of the keys.
+  /// Returns the latest row for each key, in key order.
   ///
-  /// A merge sort that starts with what is in order already. The sorts of the JDK need objects to
-  /// compare, and the JVM would spend more time on compiling them than they save.
+  /// Uses a natural merge sort. The JDK's comparator sorts require boxing, and their JIT
+  /// compilation would cost more than they save.
   private int[] sorted() {
     int[] rows = newest();
     int[] spare = new int[rows.length];
@@ -209,13 +210,12 @@ final class CollectedRows {
     }
   }
 
-  /// Compares families first, and then keys.
+  /// Orders by column family, then by key.
   private int compare(int one, int two) {
     return Arrays.compareUnsigned(bytes, starts[one], values[one], bytes, starts[two], values[two]);
   }
 
-  /// The newest row of each key, in the order in which they were added. Often that is already the
-  /// order of the keys.
+  /// Returns the latest row for each key in insertion order, which is often already key order.
   private int[] newest() {
     int[] rows = new int[last - replaced.cardinality()];
     int count = 0;
@@ -225,7 +225,7 @@ final class CollectedRows {
     return rows;
   }
 
-  /// Removes all rows, and keeps the arrays for the next ones.
+  /// Removes all rows, retaining the arrays for reuse.
   void clear() {
     if (bytes.length > limit) {
       bytes = new byte[limit];

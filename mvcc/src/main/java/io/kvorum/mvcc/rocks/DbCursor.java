@@ -10,7 +10,7 @@ import org.rocksdb.RocksDBException;
 import org.rocksdb.RocksIterator;
 import org.rocksdb.Slice;
 
-/// The rows that RocksDB contains. Owns the iterator, its options and its bounds.
+/// A cursor backed by a RocksDB iterator. Owns the iterator, its read options and its bounds.
 final class DbCursor implements RowCursor {
   private static final int SCRATCH_BYTES = 1 << 10;
 
@@ -19,11 +19,11 @@ final class DbCursor implements RowCursor {
   private final UnaryOperator<StorageFailure> report;
   private final @Nullable Slice[] bounds;
 
-  /// Receives bytes from native code. Most rows fit, and copying them from here into an array of
-  /// the right size costs half as much as letting native code create that array.
+  /// The buffer that native code copies into. Most rows fit, and copying them into a right-sized
+  /// array in Java is cheaper than allocating that array through JNI.
   private final byte[] scratch = new byte[SCRATCH_BYTES];
 
-  /// @param report gets every failure, and returns the exception to throw
+  /// @param report receives each failure and returns the exception to throw
   DbCursor(
       RocksIterator iterator,
       ReadOptions options,
@@ -35,7 +35,7 @@ final class DbCursor implements RowCursor {
     this.bounds = bounds;
   }
 
-  /// A cursor on the first row of `[from, end)`. It owns `options`.
+  /// Opens a cursor positioned at the first row of `[from, end)`. Takes ownership of `options`.
   static DbCursor of(
       RocksDB db,
       ColumnFamilyHandle family,
@@ -72,7 +72,7 @@ final class DbCursor implements RowCursor {
     iterator.next();
   }
 
-  /// May also move backwards.
+  /// Also supports seeking backward.
   @Override
   public void seek(byte[] key) {
     iterator.seek(key);

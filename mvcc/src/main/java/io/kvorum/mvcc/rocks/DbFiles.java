@@ -24,17 +24,16 @@ import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.SstFileManager;
 
-/// The native options of the database, and the order in which they must be closed.
+/// Builds and owns the native RocksDB option objects, and closes them in the correct order.
 ///
-/// One cache contains blocks, indexes and filters, and its budget also covers the memtables. So
-/// there is a single limit for native memory.
+/// Data, index and filter blocks share one block cache, and memtables are charged to it, so a
+/// single limit bounds native memory.
 final class DbFiles implements AutoCloseable {
   private static final int BLOOM_BITS_PER_KEY = 10;
   private static final long MAX_MEMTABLE_BYTES = 64L << 20;
   private static final double MEMTABLE_BLOOM_SHARE = 0.02;
-  // A memtable allocates memory in blocks of this size. RocksDB's default is so large that the
-  // first rows of all families together would use up a small budget, and then every write would
-  // cause a flush.
+  // The memtable arena block size. With RocksDB's default, the first block of each column family
+  // would exhaust a small budget, and every write would trigger a flush.
   private static final long LARGE_ARENA_BLOCK_BYTES = 256 << 10;
   private static final long SMALL_ARENA_BLOCK_BYTES = 16 << 10;
   private static final long BLOCK_BYTES = 16 << 10;
@@ -45,10 +44,10 @@ final class DbFiles implements AutoCloseable {
   private static final long MAX_INFO_LOG_BYTES = 1 << 20;
   private static final long DELETED_BYTES_PER_SECOND = 128L << 20;
 
-  // With a chunk size, RocksDB would truncate a file step by step before it deletes it.
+  // Disables RocksDB's incremental truncation of files before deletion.
   private static final long WHOLE_FILES = 0;
-  // How much may wait for deletion, as a share of all files, before a file is deleted at once. The
-  // limit is high because a compaction can leave almost everything to be deleted.
+  // The ratio of trash to database size above which files are deleted immediately. It is high
+  // because a compaction can turn almost everything into trash.
   private static final double MAX_WAITING_SHARE = 1;
 
   private final Deque<AbstractNativeReference> owned = new ArrayDeque<>();
@@ -59,7 +58,7 @@ final class DbFiles implements AutoCloseable {
   private final List<ColumnFamilyDescriptor> families = new ArrayList<>();
   private final long memtableBytes;
 
-  /// @param memory used by these options from here on, and released with them
+  /// @param memory takes over the caller's reference, which is released on close
   DbFiles(NativeMemory memory) {
     this.memory = memory;
     this.memtableBytes = Math.min(MAX_MEMTABLE_BYTES, memory.memtableBytes());
@@ -69,7 +68,7 @@ final class DbFiles implements AutoCloseable {
         .setCreateIfMissing(true)
         .setCreateMissingColumnFamilies(true)
         .setAtomicFlush(true)
-        // The store flushes before it closes, and after a failure nothing may be written any more.
+        // The store flushes explicitly before closing, and must not write after a failure.
         .setAvoidFlushDuringShutdown(true)
         .setAllowConcurrentMemtableWrite(false)
         .setMaxBackgroundJobs(BACKGROUND_JOBS)
@@ -98,8 +97,8 @@ final class DbFiles implements AutoCloseable {
     return reference;
   }
 
-  /// Deletes files slowly, because fast deletion delays the syncs of the Raft log (decision 18).
-  /// Files that still wait when the database is closed are deleted after the next start.
+  /// Rate-limits file deletion, which would otherwise delay Raft log fsyncs (decision 18). Trash
+  /// left at shutdown is deleted after the next start.
   private static SstFileManager slowDeletion() {
     try {
       return new SstFileManager(
@@ -109,7 +108,7 @@ final class DbFiles implements AutoCloseable {
     }
   }
 
-  /// Keys in random order, which are looked up one by one and are often absent.
+  /// Options for randomly ordered keys, with point lookups that often miss.
   private ColumnFamilyOptions userKeys() {
     return common(table().setFilterPolicy(bloom))
         .setArenaBlockSize(LARGE_ARENA_BLOCK_BYTES)
@@ -117,24 +116,23 @@ final class DbFiles implements AutoCloseable {
         .setMemtableWholeKeyFiltering(true);
   }
 
-  /// Families with few rows. Their memtables must not take memory from families with many rows.
+  /// Options for small column families, whose memtables must not take memory from the large ones.
   private ColumnFamilyOptions small() {
     return common(table().setFilterPolicy(bloom)).setArenaBlockSize(SMALL_ARENA_BLOCK_BYTES);
   }
 
-  /// Keys that are written in order and never rewritten. Rows that are looked up exist, so a filter
-  /// would not help.
+  /// Options for append-only keys. Lookups always hit, so a Bloom filter would not help.
   private ColumnFamilyOptions sequential() {
     ColumnFamilyOptions neverRewritten =
         ColumnFamilyOptions.getColumnFamilyOptionsFromProps(neverRewriteBottom());
-    Invariant.check(neverRewritten != null, "RocksDB does not know %s", REWRITE_DELAY);
+    Invariant.check(neverRewritten != null, "unknown RocksDB option %s", REWRITE_DELAY);
     return common(neverRewritten, table()).setArenaBlockSize(LARGE_ARENA_BLOCK_BYTES);
   }
 
-  /// Prevents RocksDB from rewriting files of the last level. By default it rewrites a file that
-  /// was moved there unchanged as soon as an old state is released, which happens with every batch
-  /// here. All history would be written twice, and a file that is being rewritten cannot be
-  /// dropped. RocksDB's Java interface has no setter for this option.
+  /// Disables bottommost file compaction. By default, RocksDB rewrites a trivially moved file as
+  /// soon as an old snapshot is released, which here happens on every batch. All history would be
+  /// written twice, and a file cannot be dropped while it is being compacted. RocksJava has no
+  /// setter for this option.
   private static Properties neverRewriteBottom() {
     Properties properties = new Properties();
     properties.setProperty(REWRITE_DELAY, Integer.toString(Integer.MAX_VALUE));
@@ -166,8 +164,8 @@ final class DbFiles implements AutoCloseable {
         .setCompressionPerLevel(perLevel);
   }
 
-  /// The options for a file that is written outside of the database, and then becomes a part of it.
-  /// The caller closes them.
+  /// Returns the options for writing an external SST file for ingestion. The caller must close
+  /// them.
   Options ofNewFile(Family family) {
     return new Options(options, requireNonNull(optionsOf.get(family)))
         .setBottommostCompressionType(CompressionType.NO_COMPRESSION);
@@ -185,7 +183,8 @@ final class DbFiles implements AutoCloseable {
     return options;
   }
 
-  /// The default family, which stays empty, followed by every [Family] in order.
+  /// Returns the descriptors of the unused default column family and then of each [Family], in
+  /// order.
   List<ColumnFamilyDescriptor> families() {
     return families;
   }

@@ -4,23 +4,24 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.LongSupplier;
 
-/// Writes rows that nobody can see yet on a thread of its own, while `apply` prepares the next
-/// ones. There is one write at a time. Owned by the thread `apply`.
+/// Writes not-yet-visible rows on a background thread while the `apply` thread prepares the next
+/// ones. At most one write is in flight. Confined to the `apply` thread.
 final class EarlyWrites implements AutoCloseable {
   private CompletableFuture<Long> current = CompletableFuture.completedFuture(0L);
   private long bytes;
 
-  /// Starts a write as soon as the one before is done.
+  /// Starts a write once the previous one has completed.
   ///
-  /// @param piece writes some rows and returns their bytes; must not use what `apply` owns
+  /// @param piece writes rows and returns their size; must not access state confined to the `apply`
+  ///   thread
   void begin(LongSupplier piece) {
     finish();
     current =
         CompletableFuture.supplyAsync(
-            piece::getAsLong, task -> Thread.ofPlatform().name("early-writes").start(task));
+            piece::getAsLong, task -> Thread.ofPlatform().name("background-writer").start(task));
   }
 
-  /// Waits until everything is written. Throws [StorageFailure] if a write has failed.
+  /// Waits for the in-flight write. Throws [StorageFailure] if it failed.
   void finish() {
     try {
       bytes += current.join();
@@ -34,14 +35,14 @@ final class EarlyWrites implements AutoCloseable {
     }
   }
 
-  /// The bytes of all writes that have ended since the last call.
+  /// Returns the number of bytes written since the last call.
   long takeBytes() {
     long taken = bytes;
     bytes = 0;
     return taken;
   }
 
-  /// Waits for the last write. It may fail, because nobody needs it any more.
+  /// Waits for the in-flight write, ignoring any failure since its result is no longer needed.
   @Override
   public void close() {
     current.handle((written, failure) -> written).join();

@@ -1,18 +1,19 @@
 package io.kvorum.mvcc.rocks;
 
-/// The column families of the state database. Each applied batch writes all of them atomically.
+/// The column families of the state database. Each applied batch is written atomically across all
+/// of them.
 ///
-/// | family | key | value |
+/// | column family | key | value |
 /// |---|---|---|
-/// | `META` | `state`, other short names | [StateRecord]; small replicated facts |
+/// | `META` | `state`, other short names | [StateRecord]; replicated metadata |
 /// | `LATEST` | raw user key | live [StoredRecord] |
-/// | `DELETED` | raw user key | tombstone [StoredRecord] of a key that is not live |
+/// | `DELETED` | raw user key | tombstone [StoredRecord] of a deleted key |
 /// | `HISTORY` | main 8 B, sub 4 B, big-endian | [HistoryEntry] |
 /// | `LEASE` | `L` id 8 B; `A` id 8 B user key | lease record; `01` |
 /// | `COUNT` | fence key | varint: live keys from this fence to the next |
-/// | `AUTH` | own | own |
+/// | `AUTH` | opaque | opaque |
 ///
-/// User keys are stored unchanged, so the order of bytes is the order of the API.
+/// User keys are stored verbatim, so RocksDB's bytewise order matches the API's key order.
 public enum Family {
   META("meta"),
   LATEST("latest"),
@@ -28,7 +29,7 @@ public enum Family {
     this.columnFamily = columnFamily;
   }
 
-  /// The name in the database. Part of the format.
+  /// Returns the name used in RocksDB, which is part of the on-disk format.
   String columnFamily() {
     return columnFamily;
   }

@@ -4,16 +4,15 @@ import java.util.Arrays;
 import java.util.NavigableSet;
 import java.util.TreeSet;
 
-/// Counts the keys of a store that is being filled, in blocks that stay as they are meanwhile.
-/// [BlockLedger] would read all keys of a block to split it, which takes longer than everything
-/// else that has to be done for new keys.
+/// Counts keys during a bulk load, using fixed block boundaries. [BlockLedger] has to scan a block
+/// to split it, which would dominate the cost of loading new keys.
 public final class FixedBlocks implements KeyCounter {
   private static final byte[] FIRST_FENCE = {};
 
   private final byte[][] fences;
   private final int[] counts;
 
-  /// @param starts where the second block and all further ones begin
+  /// @param starts the start key of every block but the first
   public FixedBlocks(NavigableSet<byte[]> starts) {
     NavigableSet<byte[]> all = new TreeSet<>(Arrays::compareUnsigned);
     all.add(FIRST_FENCE);
@@ -37,7 +36,7 @@ public final class FixedBlocks implements KeyCounter {
     return found >= 0 ? found : -found - 2;
   }
 
-  /// Adds the rows with the counts, with which [BlockLedger] goes on.
+  /// Writes the count rows, from which [BlockLedger] takes over.
   public void store(RowChanges rows) {
     for (int block = 0; block < fences.length; block++) {
       rows.put(Family.COUNT, fences[block], BlockLedger.encode(counts[block]));

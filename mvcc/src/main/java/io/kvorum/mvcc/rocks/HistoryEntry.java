@@ -3,21 +3,21 @@ package io.kvorum.mvcc.rocks;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/// One row of `history`: the new record of a key, and the record that it replaced (spec/mvcc.md
-/// §2.3).
+/// A row in the `history` column family: a key's new record and the record it replaced
+/// (spec/mvcc.md §2.3).
 ///
 /// | field | encoding | |
 /// |---|---|---|
-/// | flags | 1 B | bit 0: old present; bit 1 (value by reference) is reserved and refused |
-/// | cum | varint | history cost of all entries up to this one (spec/mvcc.md §8) |
+/// | flags | 1 B | bit 0: old present; bit 1 (value by reference) is reserved and rejected |
+/// | cum | varint | cumulative history size through this entry (spec/mvcc.md §8) |
 /// | key | varint length, bytes | |
 /// | new | varint length, record | tombstone = DELETE, live = PUT |
-/// | old | the rest; absent if flag 0 | live record or tombstone |
+/// | old | remaining bytes; only if bit 0 is set | live record or tombstone |
 public final class HistoryEntry {
   private static final int OLD_PRESENT = 1;
 
-  /// What every entry and every live key costs in addition to its bytes (spec/mvcc.md §8). Part of
-  /// the format.
+  /// The fixed overhead charged per history entry and per live key (spec/mvcc.md §8). Part of the
+  /// format.
   static final int ROW_COST = 64;
 
   private final long main;
@@ -58,7 +58,7 @@ public final class HistoryEntry {
     return new HistoryEntry(rowKey, value);
   }
 
-  /// Encodes an entry. `cum` already includes its cost.
+  /// Encodes an entry. `cum` must already include the entry's own cost.
   public static byte[] encode(long cum, byte[] key, StoredRecord next, @Nullable StoredRecord old) {
     int size =
         1
@@ -81,13 +81,13 @@ public final class HistoryEntry {
     return out.filled();
   }
 
-  /// The bytes of this entry without the record that it replaced.
+  /// Re-encodes this entry without the replaced record.
   public byte[] withoutOld() {
     return encode(cum, key, next, null);
   }
 
-  /// What an entry adds to the size of the history (spec/mvcc.md §8). It counts logical lengths,
-  /// never encoded ones.
+  /// Returns an entry's contribution to the history size (spec/mvcc.md §8), based on logical rather
+  /// than encoded lengths.
   public static long cost(byte[] key, StoredRecord next, @Nullable StoredRecord old) {
     return ROW_COST + (long) key.length + next.valueSize() + (old == null ? 0 : old.valueSize());
   }
@@ -104,7 +104,7 @@ public final class HistoryEntry {
     return cum;
   }
 
-  /// The user key. Must not be changed.
+  /// Returns the user key, which must not be modified.
   public byte[] key() {
     return key;
   }

@@ -1,7 +1,7 @@
 package io.kvorum.mvcc.rocks;
 
-/// A row of history that a reader needs is missing. Either a compaction has overtaken the read, or
-/// the disk has lost the row. The newest compacted revision shows which it is (mvcc-R1, mvcc-R2).
+/// Thrown when a required history row is missing, due to either a concurrent compaction or data
+/// loss. Check the latest compacted revision to distinguish the two (mvcc-R1, mvcc-R2).
 public final class HistoryGap extends RuntimeException {
   private final long main;
 

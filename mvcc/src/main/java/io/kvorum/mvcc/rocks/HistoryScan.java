@@ -2,11 +2,11 @@ package io.kvorum.mvcc.rocks;
 
 import org.jspecify.annotations.Nullable;
 
-/// Reads consecutive history entries and cannot miss any (mvcc-R2): main revisions must follow each
-/// other without a gap from the start to the end, and sub revisions from 0. A gap throws
+/// Iterates over history entries, verifying that none is missing (mvcc-R2). Main revisions must be
+/// contiguous across the whole range, and sub revisions contiguous from 0; otherwise it throws
 /// [HistoryGap].
 public final class HistoryScan implements AutoCloseable {
-  /// The first revision that has an entry; an empty store is at revision 1.
+  /// The first revision with a history entry. An empty store is at revision 1.
   private static final long FIRST_MAIN = 2;
 
   private final RowCursor rows;
@@ -27,14 +27,14 @@ public final class HistoryScan implements AutoCloseable {
         endSub > 0 ? endMain : endMain - 1);
   }
 
-  /// Reads `rows`, which must begin with the first entry of `main`.
+  /// Wraps `rows`, which must be positioned at the first entry of `main`.
   HistoryScan(RowCursor rows, long main, long lastMain) {
     this.rows = rows;
     this.main = main;
     this.lastMain = lastMain;
   }
 
-  /// The next entry, or `null` at the end.
+  /// Returns the next entry, or `null` at the end.
   public @Nullable HistoryEntry next() {
     if (!rows.isValid()) {
       checkComplete();

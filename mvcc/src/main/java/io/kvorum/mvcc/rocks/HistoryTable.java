@@ -1,7 +1,7 @@
 package io.kvorum.mvcc.rocks;
 
-/// The family `history`: every change since the compacted revision, in revision order, each with
-/// the new record and the record that it replaced.
+/// Accessors for the `history` column family, which holds every change since the compacted revision
+/// in revision order. Each entry contains the new record and the one it replaced.
 public final class HistoryTable {
   private final StateView view;
 
@@ -9,7 +9,7 @@ public final class HistoryTable {
     this.view = view;
   }
 
-  /// The entry at exactly (`main`, `sub`). Throws [HistoryGap] if it is missing.
+  /// Returns the entry at (`main`, `sub`). Throws [HistoryGap] if it is missing.
   public HistoryEntry entry(long main, int sub) {
     byte[] rowKey = KeyLayout.historyKey(main, sub);
     byte[] value = view.get(Family.HISTORY, rowKey);
@@ -19,13 +19,13 @@ public final class HistoryTable {
     return HistoryEntry.parse(rowKey, value);
   }
 
-  /// All entries of the main revisions `[from, last]`. Revision 1 has none.
+  /// Scans the main revisions `[from, last]`. Revision 1 has no entries.
   public HistoryScan scan(long from, long last) {
     return new HistoryScan(view, from, last + 1, 0);
   }
 
-  /// All entries from main revision `from` up to, but without, (`endMain`, `endSub`). The applier
-  /// must stop there, because a crash may have left rows above what it has reached (mvcc-W3).
+  /// Scans from main revision `from` up to (`endMain`, `endSub`), exclusive. The applier needs this
+  /// bound because a crash can leave rows beyond its current position (mvcc-W3).
   public HistoryScan scanUpTo(long from, long endMain, int endSub) {
     return new HistoryScan(view, from, endMain, endSub);
   }

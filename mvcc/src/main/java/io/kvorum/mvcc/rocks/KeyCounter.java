@@ -1,6 +1,6 @@
 package io.kvorum.mvcc.rocks;
 
-/// Learns which keys are added to `latest` and removed from it, in their order.
+/// Receives keys, in order, as they are added to and removed from the `latest` column family.
 public interface KeyCounter {
   void created(byte[] key);
 

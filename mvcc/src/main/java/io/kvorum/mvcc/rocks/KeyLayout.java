@@ -7,7 +7,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/// The keys of all families that do not use raw user keys, and the two byte orders that they need.
+/// Key encodings for the column families that do not use raw user keys, plus byte order utilities.
 ///
 /// ```
 /// history     main 8 B | sub 4 B                 big-endian
@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 /// attachment  'A' | id 8 B | user key
 /// ```
 public final class KeyLayout {
-  /// The key of [StateRecord] in `meta`.
+  /// The key of the [StateRecord] in the `meta` column family.
   public static final String STATE = "state";
 
   private static final VarHandle LONG =
@@ -97,12 +97,12 @@ public final class KeyLayout {
     LONG.set(bytes, at, value);
   }
 
-  /// The smallest key greater than `key`.
+  /// Returns the smallest key greater than `key`.
   public static byte[] successor(byte[] key) {
     return Arrays.copyOf(key, key.length + 1);
   }
 
-  /// The smallest key greater than all that start with `prefix`, or `null` if there is none.
+  /// Returns the smallest key greater than every key with this prefix, or `null` if there is none.
   static byte @Nullable [] prefixEnd(byte[] prefix) {
     for (int last = prefix.length - 1; last >= 0; last--) {
       if (prefix[last] != (byte) 0xff) {
@@ -114,7 +114,7 @@ public final class KeyLayout {
     return null;
   }
 
-  /// Whether `key` is before the exclusive bound `end`. `null` is no bound.
+  /// Returns whether `key` is below the exclusive bound `end`; `null` means unbounded.
   public static boolean isBefore(byte[] key, byte @Nullable [] end) {
     return end == null || Arrays.compareUnsigned(key, end) < 0;
   }

@@ -5,14 +5,14 @@ import java.util.List;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/// The family `lease`: one row per lease, and one row per key that is attached to it.
+/// Accessors for the `lease` column family, which holds one row per lease and one per attached key.
 ///
 /// ```
 /// L | id 8 B             1 (format, 1 B) | TTL in s 8 B | remaining TTL in ms 8 B | generation 8 B
 /// A | id 8 B | user key  1 (1 B)
 /// ```
 ///
-/// Invariant: `A`‖id‖k exists exactly if the live record of k names this lease.
+/// Invariant: `A`‖id‖k exists if and only if the live record of k references that lease.
 public final class LeaseTable {
   private static final int FORMAT = 1;
   private static final int FIELDS = 3;
@@ -22,7 +22,7 @@ public final class LeaseTable {
 
   private LeaseTable() {}
 
-  /// The stored data of one lease.
+  /// A stored lease.
   public record Row(long id, long ttlSeconds, long remainingMillis, long generation) {}
 
   public static @Nullable Row get(StateView view, long id) {
@@ -43,7 +43,7 @@ public final class LeaseTable {
     batch.remove(Family.LEASE, KeyLayout.leaseKey(id));
   }
 
-  /// All leases, ordered by their ids as unsigned numbers.
+  /// Returns all leases, ordered by unsigned ID.
   public static List<Row> all(StateView view) {
     List<Row> leases = new ArrayList<>();
     try (RowCursor rows = rows(view)) {
@@ -54,12 +54,12 @@ public final class LeaseTable {
     return leases;
   }
 
-  /// The rows of all leases, in the same order. The caller closes the cursor.
+  /// Returns a cursor over all lease rows, ordered by unsigned ID. The caller must close it.
   public static RowCursor rows(StateView view) {
     return view.scan(Family.LEASE, FIRST_LEASE, AFTER_LEASES);
   }
 
-  /// The lease of the current row of [#rows].
+  /// Decodes the current row of a cursor from [#rows].
   public static Row current(RowCursor rows) {
     return parse(KeyLayout.leaseId(rows.key()), rows.value());
   }
@@ -72,7 +72,8 @@ public final class LeaseTable {
     batch.remove(Family.LEASE, KeyLayout.attachmentKey(leaseId, userKey));
   }
 
-  /// The rows of the attached keys after `after`, up to `last`. `null` stands before all keys.
+  /// Returns the range of attachment rows for the keys in (`after`, `last`]. A `null` lower bound
+  /// starts at the first key.
   public static RowRange attachments(long leaseId, byte @Nullable [] after, byte[] last) {
     return new RowRange(Family.LEASE, startAfter(leaseId, after), startAfter(leaseId, last));
   }
@@ -83,14 +84,14 @@ public final class LeaseTable {
         : KeyLayout.successor(KeyLayout.attachmentKey(leaseId, userKey));
   }
 
-  /// The first `most` user keys after `after` that are attached to a lease, ascending. `null`
-  /// stands before all keys.
+  /// Returns up to `most` of a lease's attached keys following `after`, in ascending order. A
+  /// `null` lower bound starts at the first key.
   public static List<byte[]> attachedKeys(
       StateView view, long leaseId, byte @Nullable [] after, int most) {
     return attachedKeys(view, leaseId, after, most, Long.MAX_VALUE);
   }
 
-  /// Likewise, but ends with the key that brings their total length to `maxBytes`.
+  /// As above, but also stops once the total key length reaches `maxBytes`.
   public static List<byte[]> attachedKeys(
       StateView view, long leaseId, byte @Nullable [] after, int most, long maxBytes) {
     List<byte[]> keys = new ArrayList<>();
@@ -106,13 +107,13 @@ public final class LeaseTable {
     return keys;
   }
 
-  /// Whether `condition` holds for every user key that is attached to a lease. Reads no further
-  /// than to the first one for which it does not.
+  /// Returns whether all keys attached to the lease match `condition`, stopping at the first
+  /// mismatch.
   public static boolean allAttached(StateView view, long leaseId, Predicate<byte[]> condition) {
     return allAttached(view, leaseId, null, condition);
   }
 
-  /// Likewise, for the keys after `after`. `null` stands before all keys.
+  /// As above, but only for keys following `after`. A `null` lower bound starts at the first key.
   public static boolean allAttached(
       StateView view, long leaseId, byte @Nullable [] after, Predicate<byte[]> condition) {
     byte[] end = KeyLayout.prefixEnd(KeyLayout.attachmentPrefix(leaseId));
@@ -127,7 +128,7 @@ public final class LeaseTable {
     return true;
   }
 
-  /// Whether at least `count` keys are attached to a lease.
+  /// Returns whether at least `count` keys are attached to the lease.
   public static boolean hasAttached(StateView view, long leaseId, int count) {
     byte[] prefix = KeyLayout.attachmentPrefix(leaseId);
     int found = 0;
@@ -144,7 +145,7 @@ public final class LeaseTable {
     ByteReader in = new ByteReader(value, 0, value.length);
     int format = in.u8();
     if (format != FORMAT) {
-      throw StorageFailure.damaged("lease of format %d", format);
+      throw StorageFailure.damaged("unknown lease format %d", format);
     }
     Row lease = new Row(id, in.f64(), in.f64(), in.f64());
     in.expectEnd();

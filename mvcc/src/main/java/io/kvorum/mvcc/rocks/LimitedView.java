@@ -3,8 +3,8 @@ package io.kvorum.mvcc.rocks;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.ReadOptions;
 
-/// A pinned state that throws [ReadLimit.Exceeded] once all reads through it have together used up
-/// their limit. Not thread-safe.
+/// A view of a pinned state that throws [ReadLimit.Exceeded] once its cumulative reads exceed the
+/// limit. Not thread-safe.
 final class LimitedView implements StateView {
   private final StateDb db;
   private final ReadOptions options;
@@ -12,7 +12,7 @@ final class LimitedView implements StateView {
   private int rows;
   private long bytes;
 
-  /// @param options name the snapshot and the tier; they remain the caller's
+  /// @param options selects the snapshot and read tier; the caller retains ownership
   LimitedView(StateDb db, ReadOptions options, ReadLimit limit) {
     this.db = db;
     this.options = options;

@@ -3,11 +3,12 @@ package io.kvorum.mvcc.rocks;
 import io.kvorum.invariant.Invariant;
 import org.jspecify.annotations.Nullable;
 
-/// The family `meta`: `state`, and small replicated facts under their owners' names.
+/// Accessors for the `meta` column family, which holds the state record and small replicated
+/// metadata values keyed by owner name.
 public final class MetaTable {
   private MetaTable() {}
 
-  /// The state of a store; [StateRecord#EMPTY] before its first batch.
+  /// Returns the store's state record, or [StateRecord#EMPTY] before the first batch.
   public static StateRecord state(StateView view) {
     byte[] bytes = view.get(Family.META, KeyLayout.stateKey());
     return bytes == null ? StateRecord.EMPTY : StateRecord.parse(bytes);

@@ -9,15 +9,16 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.rocksdb.NativeLibraryLoader;
 
-/// RocksDB's native code, unpacked from its jar into a directory that the operator has chosen.
+/// Loads RocksDB's native library, extracting it from the JAR into an operator-configured
+/// directory.
 ///
-/// RocksDB always unpacks to the same file name, and would replace a file that another process is
-/// loading. So each load uses a directory of its own. It is deleted at once, because the loaded
-/// code stays in memory.
+/// RocksDB always extracts to the same file name and could overwrite a file that another process is
+/// loading, so each load uses a unique subdirectory. It is deleted right after loading, since the
+/// library stays mapped.
 final class NativeLibrary {
   private NativeLibrary() {}
 
-  /// Loads the library unless this JVM has loaded it already.
+  /// Loads the library if this JVM has not already done so.
   static void load(Path directory) {
     try {
       Files.createDirectories(directory, PosixFilePermissions.asFileAttribute(StateDb.OWNER_ONLY));

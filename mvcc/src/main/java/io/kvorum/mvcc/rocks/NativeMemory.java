@@ -5,9 +5,8 @@ import org.rocksdb.Cache;
 import org.rocksdb.LRUCache;
 import org.rocksdb.WriteBufferManager;
 
-/// The block cache and the memtable budget of a store. They limit its native memory, even while one
-/// database replaces another and both are open. Any thread; freed when the last user has released
-/// it.
+/// A store's block cache and memtable budget. Both are shared while one database replaces another,
+/// so native memory stays bounded with two databases open. Thread-safe and reference counted.
 final class NativeMemory {
   private static final int MEMTABLE_SHARE_OF_BUDGET = 3;
 
@@ -16,14 +15,14 @@ final class NativeMemory {
   private final WriteBufferManager memtables;
   private final AtomicInteger users = new AtomicInteger(1);
 
-  /// Starts with one user, the caller.
+  /// Creates an instance with a reference count of one.
   NativeMemory(long budgetBytes) {
     this.memtableBytes = budgetBytes / MEMTABLE_SHARE_OF_BUDGET;
     this.cache = new LRUCache(budgetBytes);
     this.memtables = new WriteBufferManager(memtableBytes, cache);
   }
 
-  /// Adds a user. The caller must know that there is another one.
+  /// Increments the reference count, which must be positive.
   NativeMemory retained() {
     users.incrementAndGet();
     return this;
@@ -36,7 +35,7 @@ final class NativeMemory {
     }
   }
 
-  /// The most memory that all memtables together may use.
+  /// Returns the combined memory limit for all memtables.
   long memtableBytes() {
     return memtableBytes;
   }

@@ -11,10 +11,10 @@ import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.SstFileWriter;
 
-/// A file with rows of one family, which becomes a part of the database when it is complete. Its
-/// rows then replace older ones with the same keys. Used by one thread at a time.
+/// Writes an external SST file for one column family and ingests it. Ingested rows overwrite
+/// existing rows with the same keys. Not thread-safe.
 final class NewFile implements AutoCloseable {
-  /// With 36 files that were not merged, RocksDB would stop all writes.
+  /// RocksDB stops all writes at 36 L0 files.
   private static final int MOST_UNMERGED = 30;
 
   private static final int USUAL_ROW_BYTES = 1 << 12;
@@ -29,7 +29,7 @@ final class NewFile implements AutoCloseable {
   private ByteBuffer keys = ByteBuffer.allocateDirect(USUAL_ROW_BYTES);
   private ByteBuffer values = ByteBuffer.allocateDirect(USUAL_ROW_BYTES);
 
-  /// @param format closed together with this
+  /// @param format the writer's options; closed with this object
   NewFile(RocksDB db, ColumnFamilyHandle family, Options format, String path) {
     this.db = db;
     this.family = family;
@@ -40,22 +40,22 @@ final class NewFile implements AutoCloseable {
       writer.open(path);
     } catch (RocksDBException e) {
       close();
-      throw StorageFailure.of("create a file", e);
+      throw StorageFailure.of("create SST file", e);
     }
   }
 
-  /// Adds a row behind all others.
+  /// Appends a row. Keys must be added in ascending order.
   void put(ByteBuffer key, ByteBuffer value) {
     keys = direct(key, keys);
     values = direct(value, values);
     try {
       writer.put(keys, values);
     } catch (RocksDBException e) {
-      throw StorageFailure.of("write a file", e);
+      throw StorageFailure.of("write SST file", e);
     }
   }
 
-  /// Copies bytes to memory that RocksDB can read without a copy of its own.
+  /// Copies bytes to a direct buffer, which RocksDB can read without another copy.
   private static ByteBuffer direct(ByteBuffer bytes, ByteBuffer usual) {
     ByteBuffer copy =
         bytes.remaining() <= usual.capacity()
@@ -64,17 +64,17 @@ final class NewFile implements AutoCloseable {
     return copy.put(bytes).flip();
   }
 
-  /// Removes the row that older files have for this key, which is behind all others here.
+  /// Appends a tombstone. Keys must be added in ascending order.
   void remove(byte[] key) {
     try {
       writer.delete(key);
     } catch (RocksDBException e) {
-      throw StorageFailure.of("write a file", e);
+      throw StorageFailure.of("write SST file", e);
     }
   }
 
-  /// Makes the rows a durable part of the database, and closes this. Waits while RocksDB has too
-  /// many files to merge. Returns the size of the file.
+  /// Durably ingests the file, closes this writer, and returns the file size. Blocks while there
+  /// are too many L0 files.
   long complete() {
     try (this;
         IngestExternalFileOptions moved = new IngestExternalFileOptions().setMoveFiles(true)) {
@@ -86,11 +86,12 @@ final class NewFile implements AutoCloseable {
       db.ingestExternalFile(family, List.of(path), moved);
       return bytes;
     } catch (RocksDBException e) {
-      throw StorageFailure.of("add a file", e);
+      throw StorageFailure.of("ingest SST file", e);
     }
   }
 
-  /// Whether RocksDB has stopped to merge. It then refuses the new file, and says why.
+  /// Returns whether a background error has halted compaction, in which case ingestion fails with
+  /// the cause.
   private boolean hasFailed() throws RocksDBException {
     return db.getLongProperty("rocksdb.background-errors") > 0;
   }

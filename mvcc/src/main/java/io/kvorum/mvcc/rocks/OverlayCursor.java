@@ -3,20 +3,20 @@ package io.kvorum.mvcc.rocks;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/// Merges the stored rows with the pending rows of the current batch. A pending row replaces the
-/// stored row with the same key, and a pending removal hides it.
+/// Merges stored rows with the current batch's pending rows. A pending put shadows the stored row
+/// with the same key, and a pending delete hides it.
 final class OverlayCursor implements RowCursor {
   private final RowCursor stored;
   private final PendingRows pending;
   private final int pendingEnd;
   private int pendingRow;
 
-  // The key of the current stored row, null at the end. Kept so that each key is copied once.
+  // The current stored key, or null once exhausted. Cached so that each key is copied only once.
   private byte @Nullable [] storedKey;
   private boolean onPending;
 
-  /// @param first the first pending row that is visible
-  /// @param end the row after the last one
+  /// @param first the first visible pending row
+  /// @param end the exclusive end of the visible pending rows
   OverlayCursor(RowCursor stored, PendingRows pending, int first, int end) {
     this.stored = stored;
     this.pending = pending;
@@ -26,7 +26,7 @@ final class OverlayCursor implements RowCursor {
     settle();
   }
 
-  /// Chooses the row with the smaller key, and skips hidden rows.
+  /// Positions the cursor on the smaller of the two current keys, skipping deleted rows.
   private void settle() {
     while (pendingRow < pendingEnd) {
       int order =
@@ -79,7 +79,7 @@ final class OverlayCursor implements RowCursor {
   public byte[] key() {
     byte[] key = onPending ? pending.key(pendingRow) : storedKey;
     if (key == null) {
-      throw new IllegalStateException("the cursor is at its end");
+      throw new IllegalStateException("the cursor is exhausted");
     }
     return key;
   }

@@ -3,11 +3,12 @@ package io.kvorum.mvcc.rocks;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/// The rows of one family that the current batch sets or removes, in key order. Owned by the thread
-/// `apply`.
+/// The current batch's puts and deletes for one column family, in key order. Confined to the
+/// `apply` thread.
 ///
-/// A gap buffer, because a new row usually follows the one that was added before, as the keys of a
-/// range do. This then takes two comparisons. A tree would need fifteen, and as many cache misses.
+/// Implemented as a gap buffer, because inserts are usually sequential, as in a range delete. A
+/// sequential insert takes two comparisons, versus about fifteen (and as many cache misses) in a
+/// tree.
 ///
 /// ```
 /// keys    a  b  c  ·  ·  ·  ·  x  y
@@ -29,7 +30,7 @@ final class PendingRows {
     return size() == 0;
   }
 
-  /// The key of a row. Rows are numbered from 0 in key order.
+  /// Returns the key of a row. Rows are indexed from 0 in key order.
   byte[] key(int row) {
     return existing(keys, row);
   }
@@ -46,7 +47,7 @@ final class PendingRows {
     return found;
   }
 
-  /// The first row at or after `key`; [#size()] if there is none.
+  /// Returns the first row at or after `key`, or [#size()] if there is none.
   int ceiling(byte[] key) {
     int low = 0;
     int high = size();
@@ -79,7 +80,7 @@ final class PendingRows {
     return row < size() && Arrays.equals(key(row), key);
   }
 
-  /// Sets a row. Returns whether there was a row with this key.
+  /// Inserts or replaces a row. Returns whether the key was already present.
   boolean put(byte[] key, byte[] value) {
     int row = ceiling(key);
     if (isAt(row, key)) {
@@ -111,7 +112,7 @@ final class PendingRows {
     return larger;
   }
 
-  /// Moves the gap before `row`.
+  /// Moves the gap to just before `row`.
   private void moveGap(int row) {
     if (row != gap) {
       int moved = Math.abs(row - gap);

@@ -6,9 +6,9 @@ import org.rocksdb.ReadOptions;
 import org.rocksdb.ReadTier;
 import org.rocksdb.Snapshot;
 
-/// The state at one batch boundary, which later writes do not change. Any number of threads may
-/// read it until its owner closes it. Files that are dropped from `history` disappear from it
-/// nevertheless (mvcc-R1, mvcc-R2).
+/// A RocksDB snapshot taken at a batch boundary. Safe for concurrent reads until its owner closes
+/// it. Dropping history files bypasses snapshots, so their rows can still disappear from this view
+/// (mvcc-R1, mvcc-R2).
 public final class PinnedView implements StateView, AutoCloseable {
   private final StateDb db;
   private final Snapshot snapshot;
@@ -33,8 +33,8 @@ public final class PinnedView implements StateView, AutoCloseable {
     return db.scan(family, from, end, snapshot);
   }
 
-  /// The same state, for a read of much data. The blocks that its scans load do not stay in the
-  /// cache, so they do not displace what others need. Valid as long as this view.
+  /// Returns a view of the same snapshot whose scans do not fill the block cache, for large reads.
+  /// Valid until this view is closed.
   public StateView once() {
     return new StateView() {
       @Override
@@ -49,14 +49,15 @@ public final class PinnedView implements StateView, AutoCloseable {
     };
   }
 
-  /// The same state, for one thread and a limited amount of work. Valid as long as this view.
+  /// Returns a single-threaded view of the same snapshot that enforces `limit`. Valid until this
+  /// view is closed.
   public StateView limitedTo(ReadLimit limit) {
     return new LimitedView(
         db, limit.tier() == ReadLimit.Tier.MEMORY ? memoryReads : pointReads, limit);
   }
 
-  /// The entries of one main revision, for a read that may take long (see [RevisionEntries]). Must
-  /// be closed before this view.
+  /// Opens the entries of one main revision for a potentially long read; see [RevisionEntries]. The
+  /// result must be closed before this view.
   public RevisionEntries revision(long main) {
     byte[] from = KeyLayout.historyKey(main, 0);
     byte[] end = KeyLayout.historyKey(main + 1, 0);
@@ -66,12 +67,12 @@ public final class PinnedView implements StateView, AutoCloseable {
         main);
   }
 
-  /// The database that contains the state. It is open as long as this view is.
+  /// Returns the underlying database, which stays open as long as this view does.
   public StateDb database() {
     return db;
   }
 
-  /// The write to this view's database that is in progress, if any. Safe after [#close].
+  /// Returns the database's in-flight write, if any. Safe to call after [#close].
   public OptionalLong pendingWrite() {
     return db.pendingWrite();
   }

@@ -3,21 +3,22 @@ package io.kvorum.mvcc.rocks;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.Status;
 
-/// The most work that a read may do. A read that needs more is aborted with [Exceeded], so that its
-/// caller can run it again on a thread that has time for it.
+/// A work budget for a read. A read that exceeds it is aborted with [Exceeded], so that the caller
+/// can retry on a thread that can afford to block.
 ///
-/// @param rows point lookups, seeks and iterator steps
-/// @param bytes keys and values that are copied out of the database
-/// @param tombstonesPerRow deleted or overwritten rows that one seek or step may skip
+/// @param rows the maximum number of point lookups, seeks and iterator steps
+/// @param bytes the maximum key and value bytes copied out of the database
+/// @param tombstonesPerRow the maximum number of deleted or overwritten rows skipped per seek or
+///   step
 public record ReadLimit(Tier tier, int rows, long bytes, int tombstonesPerRow) {
-  /// Where a read may look for its data.
+  /// The storage tiers that a read can access.
   public enum Tier {
-    /// Only in the memtables and the block cache, so it never waits for the disk.
+    /// Memtables and block cache only, so the read never blocks on disk I/O.
     MEMORY,
     DISK
   }
 
-  /// Throws [Exceeded] if RocksDB has stopped a read at its limit, rather than failed.
+  /// Throws [Exceeded] if `cause` indicates that RocksDB hit a read limit rather than an error.
   static void abortIfReached(RocksDBException cause) {
     Status status = cause.getStatus();
     if (status != null && status.getCode() == Status.Code.Incomplete) {
@@ -25,7 +26,7 @@ public record ReadLimit(Tier tier, int rows, long bytes, int tombstonesPerRow) {
     }
   }
 
-  /// The read needs more than its limit allows. It has had no effect.
+  /// Thrown when a read exceeds its limit. The read had no side effects.
   public static final class Exceeded extends RuntimeException {
     Exceeded() {
       super("the read exceeds its limit", null, false, false);

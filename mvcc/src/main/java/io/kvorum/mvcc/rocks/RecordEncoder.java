@@ -4,33 +4,33 @@ import com.google.protobuf.ByteString;
 import io.kvorum.mvcc.rocks.StoredRecord.Pointers;
 import org.jspecify.annotations.Nullable;
 
-/// Encodes the record that a change of a key makes, and links it to its predecessor (spec/mvcc.md
-/// §2, rules mvcc-K1 to mvcc-K3).
+/// Encodes the record for a put or delete and links it to its predecessor (spec/mvcc.md §2, rules
+/// mvcc-K1 to mvcc-K3).
 public final class RecordEncoder {
   private final long main;
   private final int sub;
   private final long compacted;
 
-  /// The change has the revision (`main`, `sub`). `compacted` is the logical compacted revision at
-  /// the time when it is applied, so that every member restarts ordinals at the same change
-  /// (mvcc-K2).
+  /// `compacted` is the logical compacted revision when the change is applied, so that all members
+  /// reset ordinals at the same change (mvcc-K2).
   private RecordEncoder(long main, int sub, long compacted) {
     this.main = main;
     this.sub = sub;
     this.compacted = compacted;
   }
 
-  /// Starts the record of the change at (`main`, `sub`).
+  /// Returns an encoder for the change at revision (`main`, `sub`).
   public static RecordEncoder at(long main, int sub, long compacted) {
     return new RecordEncoder(main, sub, compacted);
   }
 
-  /// When a key was created, and how often it was put since then.
+  /// A key's create revision and its number of puts since then.
   ///
-  /// @param version 1 at the creation
+  /// @param version starts at 1
   public record Life(long createMain, int createSub, long version) {}
 
-  /// The record of a put. mvcc-K1 defines `predecessor`; a live one passes on creation and version.
+  /// Encodes a put. `predecessor` is defined by mvcc-K1; if it is live, the new record continues
+  /// its generation.
   public StoredRecord put(@Nullable StoredRecord predecessor, ByteString value, long lease) {
     Life life =
         predecessor != null && predecessor.isLive()
@@ -39,7 +39,7 @@ public final class RecordEncoder {
     return live(life, predecessor, value, lease);
   }
 
-  /// The record of a put whose predecessors are compacted. It begins a chain.
+  /// Encodes a put whose predecessors have been compacted, starting a new version chain.
   public StoredRecord restore(Life life, ByteString value, long lease) {
     return live(life, null, value, lease);
   }
@@ -67,8 +67,8 @@ public final class RecordEncoder {
     return StoredRecord.parse(out.filled());
   }
 
-  /// The tombstone that replaces the live record `predecessor`. If that is compacted and unknown,
-  /// the tombstone names its own revision as the creation.
+  /// Encodes the tombstone for the live record `predecessor`. If that is unknown because it was
+  /// compacted, the tombstone uses its own revision as the create revision.
   public StoredRecord delete(@Nullable StoredRecord predecessor) {
     long createMain = predecessor == null ? main : predecessor.createMain();
     int createSub = predecessor == null ? sub : predecessor.createSub();
@@ -122,8 +122,8 @@ public final class RecordEncoder {
     }
   }
 
-  /// A level that the predecessor does not have begins at this record, because 8^i divides the
-  /// first ordinal that has this level.
+  /// A level that the predecessor lacks always points at this record, because the first ordinal
+  /// with level i is divisible by 8^i.
   private long pointerMain(Pointers before, long ordinal, int level) {
     return pointsAtItself(ordinal, level) ? main : before.main(level);
   }

@@ -2,7 +2,7 @@ package io.kvorum.mvcc.rocks;
 
 import org.jspecify.annotations.Nullable;
 
-/// The stored rows, without those in the ranges that the current batch removes.
+/// A cursor over stored rows that skips the ranges deleted by the current batch.
 final class RemainingRows implements RowCursor {
   private final DbCursor stored;
   private final RemovedRanges removed;

@@ -8,8 +8,8 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/// Ranges of keys whose stored rows the current batch removes. They are sorted, and ranges that
-/// touch are merged. Owned by the thread `apply`.
+/// The current batch's range tombstones, sorted, with overlapping and adjacent ranges merged.
+/// Confined to the `apply` thread.
 final class RemovedRanges {
   private final NavigableMap<byte[], byte[]> endByStart = new TreeMap<>(Arrays::compareUnsigned);
   private int leftSingle;
@@ -30,13 +30,13 @@ final class RemovedRanges {
     endByStart.put(start, last);
   }
 
-  /// Turns runs of neighbouring rows that `pending` removes one by one into ranges. A run has at
-  /// least `shortest` rows, and no other row is stored between them.
+  /// Coalesces runs of point deletes in `pending` into range tombstones. A run must have at least
+  /// `shortest` rows, with no other stored row between them.
   ///
-  /// @param stored the rows that `pending` will change
+  /// @param stored the rows that `pending` applies to
   void takeRuns(PendingRows pending, DbCursor stored, int shortest) {
     if (pending.size() < 2 * leftSingle) {
-      return; // otherwise, rows that never form a run would be examined again and again
+      return; // avoid repeatedly rescanning rows that never form a run
     }
     List<Run> runs = new ArrayList<>();
     byte @Nullable [] nextStored = null;
@@ -65,10 +65,10 @@ final class RemovedRanges {
     leftSingle = pending.size();
   }
 
-  /// The rows `[first, end)`: all are removed, and no other row is stored between them.
+  /// A run of deleted rows `[first, end)` with no other stored row between them.
   private record Run(int first, int end) {}
 
-  /// Adds a run if it is long enough. Returns `end`, where the next run may begin.
+  /// Adds a run if it is long enough. Returns `end`, the earliest start of the next run.
   private static int addRun(List<Run> runs, int first, int end, int shortest) {
     if (end - first >= shortest) {
       runs.add(new Run(first, end));
@@ -76,7 +76,7 @@ final class RemovedRanges {
     return end;
   }
 
-  /// The end of the range that contains `key`, or `null` if none does.
+  /// Returns the end of the range covering `key`, or `null` if there is none.
   byte @Nullable [] endAround(byte[] key) {
     if (endByStart.isEmpty()) {
       return null;
@@ -85,7 +85,7 @@ final class RemovedRanges {
     return range != null && KeyLayout.isBefore(key, range.getValue()) ? range.getValue() : null;
   }
 
-  /// Whether a range contains any key of `[from, end)`. A `null` end is no bound.
+  /// Returns whether any range overlaps `[from, end)`; a `null` end means unbounded.
   boolean meets(byte[] from, byte @Nullable [] end) {
     if (endAround(from) != null) {
       return true;
@@ -94,7 +94,7 @@ final class RemovedRanges {
     return next != null && KeyLayout.isBefore(next, end);
   }
 
-  /// All ranges: the end of each by its start.
+  /// Returns all ranges as a map from start key to end key.
   NavigableMap<byte[], byte[]> all() {
     return endByStart;
   }

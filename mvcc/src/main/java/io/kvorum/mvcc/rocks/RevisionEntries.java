@@ -3,11 +3,11 @@ package io.kvorum.mvcc.rocks;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/// All entries of one main revision. They can be read until this is closed, even if a compaction
-/// drops their files: native iterators keep the files that they were opened on, which a pinned
-/// state alone does not do.
+/// The history entries of one main revision. They remain readable until this is closed, even if
+/// compaction drops their files, because a RocksDB iterator pins its files, whereas a snapshot does
+/// not.
 ///
-/// Used by one thread at a time, and closed before the view it comes from.
+/// Not thread-safe. Must be closed before the view that created it.
 public final class RevisionEntries implements AutoCloseable {
   private final HistoryScan scan;
   private final DbCursor single;
@@ -18,12 +18,12 @@ public final class RevisionEntries implements AutoCloseable {
     this.single = single;
   }
 
-  /// The next entry in sub order, or `null` at the end.
+  /// Returns the next entry in sub revision order, or `null` at the end.
   public @Nullable HistoryEntry next() {
     return scan.next();
   }
 
-  /// Looks up single entries of the same revision.
+  /// Returns a table for point lookups within this revision.
   public HistoryTable table() {
     return table;
   }
@@ -43,7 +43,7 @@ public final class RevisionEntries implements AutoCloseable {
 
     @Override
     public RowCursor scan(Family family, byte[] from, byte @Nullable [] end) {
-      throw new UnsupportedOperationException("only single entries can be read");
+      throw new UnsupportedOperationException("only point lookups are supported");
     }
   }
 }

@@ -1,13 +1,13 @@
 package io.kvorum.mvcc.rocks;
 
-/// Takes the rows that a change of a key sets and removes, and shows the state with them. It is the
-/// current batch of log entries ([StateBatch]), or a store that is being filled ([BulkRows]).
+/// A writable view that reads its own writes. Implemented by [StateBatch] for applying log entries
+/// and by [BulkRows] for bulk loading.
 public interface RowChanges extends StateView {
-  /// Sets a row. The arrays must not change afterwards.
+  /// Puts a row. The arrays must not be modified afterward.
   void put(Family family, byte[] key, byte[] value);
 
   void remove(Family family, byte[] key);
 
-  /// Moves a live key from `latest` to `deleted`.
+  /// Deletes a key from the `latest` column family and writes its tombstone to `deleted`.
   void bury(byte[] key, byte[] tombstone);
 }

@@ -1,17 +1,17 @@
 package io.kvorum.mvcc.rocks;
 
-/// The rows of one family in ascending key order. It starts on the first row.
+/// A cursor over one column family in ascending key order, initially positioned at the first row.
 ///
-/// It must be closed within the method that has opened it, because a native iterator that outlives
-/// its database crashes the process. The returned arrays are new and belong to the caller.
+/// It must be closed by the method that opened it, because a native iterator that outlives its
+/// database crashes the process. Returned arrays are copies owned by the caller.
 public interface RowCursor extends AutoCloseable {
-  /// Whether there is a current row. Throws [StorageFailure] if the disk has failed.
+  /// Returns whether the cursor is positioned at a row. Throws [StorageFailure] on a disk error.
   boolean isValid();
 
-  /// Moves to the next row. Must be called only while there is a current one.
+  /// Advances to the next row. The cursor must be valid.
   void next();
 
-  /// Moves to the first row at or after `key`, which must not be before the current row.
+  /// Seeks to the first row at or after `key`, which must not precede the current row.
   void seek(byte[] key);
 
   byte[] key();

@@ -1,5 +1,5 @@
 package io.kvorum.mvcc.rocks;
 
-/// The rows `[from, end)` of a family.
+/// The key range `[from, end)` in a column family.
 @SuppressWarnings("ArrayRecordComponent") // never compared
 public record RowRange(Family family, byte[] from, byte[] end) {}

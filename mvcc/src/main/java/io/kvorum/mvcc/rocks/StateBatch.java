@@ -14,29 +14,29 @@ import org.jspecify.annotations.Nullable;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.WriteBatch;
 
-/// The rows that the current batch of log entries will write, merged with the database: the
-/// applier's view of every family (spec/mvcc.md §4). Owned by the thread `apply`, and reused for
-/// every batch.
+/// The pending writes for the current batch of log entries, overlaid on the database to form the
+/// applier's view (spec/mvcc.md §4). Confined to the `apply` thread and reused across batches.
 ///
-/// The changes of a large command do not fit into memory. So rows that nobody can see before the
-/// batch is published are written early, and removals of neighbouring rows become one range
-/// (decision 19).
+/// A large command's changes may not fit in memory. Rows that stay invisible until the batch is
+/// published are therefore spilled to the database, and adjacent deletes are coalesced into range
+/// tombstones (decision 19).
 public final class StateBatch implements RowChanges, AutoCloseable {
-  /// The fewest neighbouring removals that become a range. A range costs something, because every
-  /// later read looks at all ranges until RocksDB has rewritten the files below them.
+  /// The minimum number of adjacent deletes to coalesce. Range tombstones slow down all reads until
+  /// RocksDB has compacted the files they cover.
   public static final int SHORTEST_RUN = 128;
 
-  /// Fewer removals become a range, too, if their keys take this much memory.
+  /// Shorter runs are also coalesced if their keys total at least this size.
   private static final int SHORTEST_RUN_BYTES = 256 << 10;
 
-  /// The value of a pending removal; compared by identity.
+  /// The sentinel value for a pending delete; compared by identity.
   static final byte[] REMOVED = new byte[0];
 
   private final StateDb db;
   private final int shortestRun;
   private final Map<Family, PendingRows> pending = new EnumMap<>(Family.class);
   private final Map<Family, RemovedRanges> removed = new EnumMap<>(Family.class);
-  // Keys that may be missing in the stored `latest`. Their tombstones must not be written early.
+  // Keys that may be absent from the stored `latest` column family. Their tombstones must not be
+  // spilled.
   private final NavigableSet<byte[]> changedBefore = new TreeSet<>(Arrays::compareUnsigned);
   private final List<RowRange> emptied = new ArrayList<>();
   private final WriteBatch rows = new WriteBatch();
@@ -50,7 +50,7 @@ public final class StateBatch implements RowChanges, AutoCloseable {
     this(db, SHORTEST_RUN);
   }
 
-  /// @param shortestRun the fewest removals of neighbouring rows that become one range
+  /// @param shortestRun the minimum number of adjacent deletes to coalesce into a range tombstone
   public StateBatch(StateDb db, int shortestRun) {
     db.retain();
     this.db = db;
@@ -61,7 +61,8 @@ public final class StateBatch implements RowChanges, AutoCloseable {
     }
   }
 
-  /// The database, after everything in this family that is written early has been written.
+  /// Returns the database, after waiting for any in-flight spill that could affect this column
+  /// family.
   private StateDb stored(Family family) {
     if (isWrittenEarly(family)) {
       early.finish();
@@ -81,7 +82,7 @@ public final class StateBatch implements RowChanges, AutoCloseable {
     return requireNonNull(removed.get(family));
   }
 
-  @SuppressWarnings("ReferenceEquality") // REMOVED is its own identity
+  @SuppressWarnings("ReferenceEquality") // REMOVED is a sentinel
   static boolean isRemoved(byte[] pendingValue) {
     return pendingValue == REMOVED;
   }
@@ -109,7 +110,7 @@ public final class StateBatch implements RowChanges, AutoCloseable {
     return first == last ? stored : new OverlayCursor(stored, overlay, first, last);
   }
 
-  /// The last history entry of main revision `main`, or `null` if it has no entries.
+  /// Returns the last history entry of main revision `main`, or `null` if it has none.
   public @Nullable HistoryEntry lastHistoryOf(long main) {
     byte[] from = KeyLayout.historyKey(main, 0);
     byte[] end = KeyLayout.historyKey(main + 1, 0);
@@ -148,28 +149,29 @@ public final class StateBatch implements RowChanges, AutoCloseable {
     put(Family.DELETED, key, tombstone);
   }
 
-  /// Reports that every row of a range has been removed or buried. A large batch then keeps one
-  /// range in memory instead of these rows.
+  /// Records that every row in a range has been deleted, which lets a large batch replace the point
+  /// deletes with one range tombstone.
   public void removedAll(RowRange range) {
     emptied.add(range);
   }
 
-  /// The bytes of all rows set or removed since the last [#write]. A row that is set twice counts
-  /// twice.
+  /// Returns the size of all puts and deletes since the last [#write]. Overwrites are counted each
+  /// time.
   public long changedBytes() {
     return changedBytes;
   }
 
-  /// The bytes of the rows that [#writeEarly] would write.
+  /// Returns the size of the rows that [#writeEarly] would spill.
   public long earlyBytes() {
     return earlyBytes;
   }
 
-  /// Writes rows that nobody sees before [#write], and turns removals that must wait for it into
-  /// ranges. After a crash the replay writes the same rows again.
+  /// Spills the rows that stay invisible until [#write], and coalesces the deletes that cannot be
+  /// spilled into range tombstones. This is crash-safe because replay rewrites the same rows.
   ///
-  /// These rows are the pending ones of `history`, which are above every head, and the tombstones
-  /// of keys that are in the stored `latest`: such a key is live, whatever `deleted` contains.
+  /// Two kinds of rows are invisible: history rows, which are above every published revision, and
+  /// tombstones for keys still in the stored `latest` column family, which takes precedence over
+  /// `deleted`.
   public void writeEarly() {
     PendingRows history = pending(Family.HISTORY);
     if (!history.isEmpty()) {
@@ -204,7 +206,7 @@ public final class StateBatch implements RowChanges, AutoCloseable {
             >= SHORTEST_RUN_BYTES;
   }
 
-  /// Whether none of the rows `[first, end)` was set again.
+  /// Returns whether all rows in `[first, end)` are still deletes.
   private static boolean areRemoved(PendingRows changes, int first, int end) {
     for (int row = first; row < end; row++) {
       if (!isRemoved(changes.value(row))) {
@@ -261,8 +263,8 @@ public final class StateBatch implements RowChanges, AutoCloseable {
     }
   }
 
-  /// Writes all pending rows and `state` atomically. Returns the bytes written since the last call,
-  /// including those that were written early.
+  /// Atomically writes all pending rows and `state`. Returns the number of bytes written since the
+  /// last call, including spills.
   public long write(StateRecord state) {
     MetaTable.putState(this, state);
     for (Family family : Family.values()) {
@@ -281,7 +283,7 @@ public final class StateBatch implements RowChanges, AutoCloseable {
         rows.deleteRange(db.handle(family), range.getKey(), range.getValue());
       }
     } catch (RocksDBException e) {
-      throw StorageFailure.of("collect", e);
+      throw StorageFailure.of("build write batch", e);
     }
   }
 
@@ -295,7 +297,7 @@ public final class StateBatch implements RowChanges, AutoCloseable {
         }
       }
     } catch (RocksDBException e) {
-      throw StorageFailure.of("collect", e);
+      throw StorageFailure.of("build write batch", e);
     }
   }
 
@@ -306,8 +308,8 @@ public final class StateBatch implements RowChanges, AutoCloseable {
     return bytes;
   }
 
-  /// Discards all pending rows, and removes the rows that were written early. Otherwise they would
-  /// follow the rows of a different batch with fewer changes.
+  /// Discards all pending rows and deletes the spilled ones, which would otherwise be left trailing
+  /// the rows of a later, smaller batch.
   public void abandon() {
     early.finish();
     early.takeBytes();

@@ -35,23 +35,22 @@ import org.rocksdb.Snapshot;
 import org.rocksdb.WriteBatch;
 import org.rocksdb.WriteOptions;
 
-/// The RocksDB database of a store. It alone owns native handles that exist longer than a method
-/// runs.
+/// A store's RocksDB database, and the sole owner of long-lived native handles.
 ///
-/// RocksDB's own write-ahead log is off. Written rows become durable with the next flush, in all
-/// families together, and the Raft log replays the rest. Every user holds a counted reference, and
-/// [#close()] waits for the last one, because a native call on a closed database crashes the
-/// process. Any thread; only the thread `apply` calls [#write(WriteBatch)].
+/// The RocksDB WAL is disabled. Writes become durable at the next atomic flush, and unflushed
+/// writes are replayed from the Raft log. The database is reference counted and [#close()] waits
+/// for the last reference, because a native call on a closed database crashes the process.
+/// Thread-safe, but only the `apply` thread calls [#write(WriteBatch)].
 public final class StateDb implements AutoCloseable {
-  /// Handles are in the order of [DbFiles#families()]: RocksDB's default family comes first.
+  /// Handles are ordered as in [DbFiles#families()], with the default column family first.
   private static final int FIRST_FAMILY = 1;
 
-  /// Without this file there is no database.
+  /// The file that marks a directory as a RocksDB database.
   private static final String CURRENT = "CURRENT";
 
   private static final int FILES_BEFORE_MERGE = 16;
 
-  /// The mode of directories. RocksDB has no option for the mode of its files (decision 41).
+  /// Directory permissions. RocksDB has no option for file permissions (decision 41).
   static final Set<PosixFilePermission> OWNER_ONLY = PosixFilePermissions.fromString("rwx------");
 
   private final RocksDB db;
@@ -84,8 +83,8 @@ public final class StateDb implements AutoCloseable {
     return families;
   }
 
-  /// Opens or creates the database in `directory`. Throws [StoreUnusable] if this is impossible;
-  /// the files are unchanged then.
+  /// Opens or creates the database in `directory`. Throws [StoreUnusable] on failure, leaving the
+  /// files unmodified.
   public static StateDb open(Path directory, StateDbOptions options) {
     NativeLibrary.load(options.nativeLibraryDirectory());
     try {
@@ -98,8 +97,8 @@ public final class StateDb implements AutoCloseable {
     return open(directory, new DbFiles(memory), new FailureLatch());
   }
 
-  /// Refuses table files without `CURRENT`. RocksDB would create an empty database, and delete
-  /// them.
+  /// Rejects a directory that has SST files but no `CURRENT` file. RocksDB would create an empty
+  /// database and delete them.
   private static void refuseOrphanedTables(Path directory) throws IOException {
     if (Files.exists(directory.resolve(CURRENT))) {
       return;
@@ -114,8 +113,8 @@ public final class StateDb implements AutoCloseable {
     }
   }
 
-  /// Opens the existing database in `directory`, which shares the native memory and the
-  /// [#failures()] of this one. Throws [StoreUnusable], too.
+  /// Opens the existing database in `directory`, sharing this database's native memory and
+  /// [#failures()]. Throws [StoreUnusable] on failure.
   public StateDb openBeside(Path directory) {
     if (!Files.exists(directory.resolve(CURRENT))) {
       throw new StoreUnusable(Reason.UNREADABLE, "there is no database in " + directory);
@@ -146,8 +145,8 @@ public final class StateDb implements AutoCloseable {
     return opened;
   }
 
-  /// Refuses a database with unknown families, which a newer version has created. RocksDB would
-  /// refuse it as well, but with a less helpful message.
+  /// Rejects a database with unknown column families, created by a newer version. RocksDB would
+  /// also reject it, but with a less helpful message.
   static void refuseUnknownFamilies(Path directory) throws RocksDBException {
     if (!Files.exists(directory.resolve(CURRENT))) {
       return;
@@ -162,7 +161,7 @@ public final class StateDb implements AutoCloseable {
         String family = new String(name, StandardCharsets.UTF_8);
         if (!known.contains(family)) {
           throw new StoreUnusable(
-              Reason.NEWER_FORMAT, directory + " holds the unknown family " + family);
+              Reason.NEWER_FORMAT, directory + " contains unknown column family " + family);
         }
       }
     }
@@ -205,12 +204,12 @@ public final class StateDb implements AutoCloseable {
     return new StoreUnusable(reason, "cannot open " + directory + ": " + message, e);
   }
 
-  /// Where every failed operation of this database is reported before it throws.
+  /// Returns the latch to which every failure is reported before it is thrown.
   public FailureLatch failures() {
     return failures;
   }
 
-  /// Reports a failure of this database, and returns the exception to throw.
+  /// Reports a failure and returns the exception to throw.
   public StorageFailure failed(StorageFailure failure) {
     StorageFailure located = failure.in(db.getName());
     failures.report(located);
@@ -221,10 +220,10 @@ public final class StateDb implements AutoCloseable {
     return failed(StorageFailure.of(action, cause));
   }
 
-  /// Throws [StorageFailure] if one of RocksDB's own flushes or compactions has failed.
+  /// Throws [StorageFailure] if a background flush or compaction has failed.
   ///
-  /// This is polled because RocksDB's Java event listener cannot represent all kinds of background
-  /// errors, among them that of a flush without a write-ahead log.
+  /// This is polled because RocksJava's event listener cannot represent every background error,
+  /// including a failed flush with the WAL disabled.
   public void checkBackgroundErrors() {
     try {
       if (db.getLongProperty("rocksdb.background-errors") > 0) {
@@ -238,7 +237,7 @@ public final class StateDb implements AutoCloseable {
     }
   }
 
-  /// Adds a reference, which must be returned with [#release()].
+  /// Increments the reference count. Must be paired with [#release()].
   public void retain() {
     long count = references.get();
     while (count > 0) {
@@ -252,7 +251,7 @@ public final class StateDb implements AutoCloseable {
 
   public void release() {
     long left = references.decrementAndGet();
-    Invariant.check(left >= 0, "references of the state database fell to %d", left);
+    Invariant.check(left >= 0, "negative state database reference count: %d", left);
     if (left == 0) {
       unused.complete(null);
     }
@@ -275,17 +274,17 @@ public final class StateDb implements AutoCloseable {
     }
   }
 
-  /// The rows of `[from, end)` at `snapshot`, or the newest ones if that is `null`.
+  /// Scans `[from, end)` at `snapshot`, or at the latest state if it is `null`.
   DbCursor scan(Family family, byte[] from, byte @Nullable [] end, @Nullable Snapshot snapshot) {
     return scan(family, from, end, snapshot, new ReadOptions());
   }
 
-  /// Like [#scan], but the blocks that it reads do not stay in the cache.
+  /// Like [#scan], but does not fill the block cache.
   DbCursor scanOnce(Family family, byte[] from, byte @Nullable [] end, Snapshot snapshot) {
     return scan(family, from, end, snapshot, new ReadOptions().setFillCache(false));
   }
 
-  /// The cursor owns `options`.
+  /// The cursor takes ownership of `options`.
   DbCursor scan(
       Family family,
       byte[] from,
@@ -298,7 +297,7 @@ public final class StateDb implements AutoCloseable {
     return DbCursor.of(db, handle(family), from, end, options, this::failed);
   }
 
-  /// A cursor on the last row of `[from, end)`.
+  /// Returns a cursor positioned at the last row of `[from, end)`.
   RowCursor last(Family family, byte[] from, byte[] end) {
     Slice lowerBound = new Slice(from);
     Slice upperBound = new Slice(end);
@@ -309,12 +308,12 @@ public final class StateDb implements AutoCloseable {
     return new DbCursor(iterator, options, this::failed, lowerBound, upperBound);
   }
 
-  /// The state after everything that was written so far. The caller closes it.
+  /// Takes a snapshot of all writes so far. The caller must close it.
   public PinnedView pinnedView() {
     return new PinnedView(this, db.getSnapshot());
   }
 
-  /// Bytes in the block cache, including memtables.
+  /// Returns the block cache usage in bytes, including memtables.
   long cachedBytes() {
     return files.cachedBytes();
   }
@@ -327,7 +326,7 @@ public final class StateDb implements AutoCloseable {
     return requireNonNull(families.get(family));
   }
 
-  /// Writes all rows of `batch` atomically. Visible on return, durable after the next flush.
+  /// Writes `batch` atomically. It is visible on return and durable after the next flush.
   void write(WriteBatch batch) {
     startedWrites.incrementAndGet();
     try {
@@ -339,14 +338,14 @@ public final class StateDb implements AutoCloseable {
     }
   }
 
-  /// The sequence number of the write in progress, if any. Does not call RocksDB.
+  /// Returns the sequence number of the in-flight write, if any. Does not call into RocksDB.
   OptionalLong pendingWrite() {
     long finished = finishedWrites.get();
     return startedWrites.get() > finished ? OptionalLong.of(finished) : OptionalLong.empty();
   }
 
-  /// Makes RocksDB merge files later than usual, so that it seldom writes a row twice. This ends
-  /// when the database is closed.
+  /// Raises the L0 compaction trigger to reduce write amplification. The setting lasts until the
+  /// database is closed.
   void expectManyRows() {
     MutableColumnFamilyOptions merges =
         MutableColumnFamilyOptions.builder()
@@ -361,13 +360,13 @@ public final class StateDb implements AutoCloseable {
     }
   }
 
-  /// Starts a file that becomes a part of the database when it is complete.
+  /// Starts an external SST file for ingestion.
   NewFile newFile(Family family) {
     String path = db.getName() + "/new-" + newFiles.incrementAndGet();
     return new NewFile(db, handle(family), files.ofNewFile(family), path);
   }
 
-  /// Makes everything that was written before the call durable, all families at one batch boundary.
+  /// Makes all prior writes durable, atomically across column families and at a batch boundary.
   public void flush() {
     try (FlushOptions options = new FlushOptions().setWaitForFlush(true)) {
       db.flush(options, handles);
@@ -376,9 +375,9 @@ public final class StateDb implements AutoCloseable {
     }
   }
 
-  /// Drops the files that contain only history below main revision `main`. This ignores pinned
-  /// states, and takes effect at once, even across a crash. The compacted revision that allows it
-  /// must have been flushed before (spec/mvcc.md §11.1).
+  /// Drops the SST files that contain only history below main revision `main`. This ignores
+  /// snapshots and is immediately durable, so the corresponding compacted revision must already
+  /// have been flushed (spec/mvcc.md §11.1).
   public void dropHistoryFilesBelow(long main) {
     List<byte[]> range = List.of(KeyLayout.historyKey(0, 0), KeyLayout.historyKey(main, 0));
     try {
@@ -388,8 +387,8 @@ public final class StateDb implements AutoCloseable {
     }
   }
 
-  /// Removes the rows of history below main revision `main`. They take space until their files are
-  /// rewritten, and as long as a pinned state contains them.
+  /// Deletes the history below main revision `main` with a range tombstone. The space is reclaimed
+  /// once the files are compacted and no snapshot references the rows.
   public void removeHistoryBelow(long main) {
     if (main <= 0) {
       return;
@@ -402,8 +401,8 @@ public final class StateDb implements AutoCloseable {
     }
   }
 
-  /// Rewrites all files without the removed rows that no pinned state can read. This reads and
-  /// writes everything.
+  /// Runs a full RocksDB compaction, dropping deleted rows that no snapshot references. Rewrites
+  /// the entire database.
   public void rewriteFiles() {
     try {
       for (Family family : Family.values()) {
@@ -414,8 +413,8 @@ public final class StateDb implements AutoCloseable {
     }
   }
 
-  /// Flushes the current state, and writes hard links to its files into `directory`, which must not
-  /// exist. A failure is not reported to [#failures()]: it may concern only the copy.
+  /// Flushes and creates a hard-linked checkpoint in `directory`, which must not exist. Errors are
+  /// not reported to [#failures()], since they might affect only the copy.
   public void checkpoint(Path directory) {
     try (Checkpoint checkpoint = Checkpoint.create(db)) {
       checkpoint.createCheckpoint(directory.toString());
@@ -427,7 +426,7 @@ public final class StateDb implements AutoCloseable {
     }
   }
 
-  /// The size of all table files that readers or the newest version still need.
+  /// Returns the total size of the SST files referenced by the current version or by readers.
   public long fileBytes() {
     try {
       long bytes = 0;
@@ -440,8 +439,8 @@ public final class StateDb implements AutoCloseable {
     }
   }
 
-  /// Waits until the last reference is returned, then closes without writing anything. What was not
-  /// flushed is replayed from the Raft log.
+  /// Waits for the last reference to be released, then closes without flushing. Unflushed writes
+  /// are replayed from the Raft log.
   @Override
   public void close() {
     release();
@@ -449,8 +448,8 @@ public final class StateDb implements AutoCloseable {
     closeUnused();
   }
 
-  /// Like [#close()], but does not wait: `closer` closes the database after the last reference is
-  /// returned.
+  /// Like [#close()], but asynchronous: the database is closed on `closer` once the last reference
+  /// is released.
   public CompletableFuture<Void> closeLater(Executor closer) {
     release();
     return unused.thenRunAsync(this::closeUnused, closer);

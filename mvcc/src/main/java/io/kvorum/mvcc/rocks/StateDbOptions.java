@@ -3,11 +3,11 @@ package io.kvorum.mvcc.rocks;
 import io.kvorum.invariant.Invariant;
 import java.nio.file.Path;
 
-/// The memory and directories of a [StateDb].
+/// Options for a [StateDb].
 ///
-/// @param nativeBudgetBytes native memory for block cache, index and filter blocks and memtables
-///   together; memtables may use a third of it
-/// @param nativeLibraryDirectory where RocksDB's native library is unpacked
+/// @param nativeBudgetBytes the native memory shared by the block cache (including index and filter
+///   blocks) and memtables; memtables can use up to a third
+/// @param nativeLibraryDirectory the directory to extract RocksDB's native library to
 public record StateDbOptions(long nativeBudgetBytes, Path nativeLibraryDirectory) {
   private static final long MIN_NATIVE_BUDGET_BYTES = 16 << 20;
 

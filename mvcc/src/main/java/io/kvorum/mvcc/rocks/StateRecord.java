@@ -1,15 +1,16 @@
 package io.kvorum.mvcc.rocks;
 
-/// The value of `state` in `meta`: the counters of the state machine, written with every batch
-/// (spec/mvcc.md §2.4). One format byte, then every component as 8 bytes big-endian in this order.
+/// The state machine's counters, written with every batch under the `state` key of the `meta`
+/// column family (spec/mvcc.md §2.4). Encoded as a format byte followed by each component, in
+/// order, as a big-endian 64-bit integer.
 ///
-/// @param head newest main revision; 1 in an empty store
-/// @param compacted logical compacted revision, −1 before the first compaction
-/// @param liveBytes Σ over live keys (64 + key + value)
-/// @param historyCum history cost of all entries ever written
-/// @param historyBase the part of it that compactions have removed
-/// @param liveHashSum Σ of the hashes of all live records, modulo 2^64 (mvcc-H3)
-/// @param newestDelete main revision of the newest delete, 0 if there was none
+/// @param head the current main revision; 1 for an empty store
+/// @param compacted the logical compacted revision; −1 before the first compaction
+/// @param liveBytes the sum of (64 + key + value) over all live keys
+/// @param historyCum the total cost of all history entries ever written
+/// @param historyBase the portion of that total removed by compaction
+/// @param liveHashSum the sum of all live record hashes, modulo 2^64 (mvcc-H3)
+/// @param newestDelete the main revision of the latest delete, or 0 if there is none
 public record StateRecord(
     long appliedIndex,
     long appliedTerm,
@@ -27,8 +28,8 @@ public record StateRecord(
 
   static final int FORMAT = 1;
 
-  /// In etcd a key with its value takes at least 48 bytes more than their own size. Live bytes
-  /// count [HistoryEntry#ROW_COST] instead.
+  /// The amount by which [HistoryEntry#ROW_COST] exceeds etcd's minimum overhead of 48 bytes per
+  /// key-value.
   private static final int SPARED_ROW_COST = HistoryEntry.ROW_COST - 48;
 
   private static final int FIELDS = 11;
@@ -37,7 +38,7 @@ public record StateRecord(
     ByteReader in = new ByteReader(bytes, 0, bytes.length);
     int format = in.u8();
     if (format != FORMAT) {
-      throw StorageFailure.damaged("state of format %d", format);
+      throw StorageFailure.damaged("unknown state format %d", format);
     }
     StateRecord state =
         new StateRecord(
@@ -64,20 +65,20 @@ public record StateRecord(
     return out.filled();
   }
 
-  /// The size of the history that is kept (spec/mvcc.md §8).
+  /// Returns the size of the retained history (spec/mvcc.md §8).
   public long historyBytes() {
     return historyCum - historyBase;
   }
 
-  /// The size of the store's content, equal on all members at the same applied index (spec/mvcc.md
-  /// §8).
+  /// Returns the logical size of the store, which is identical on all members at the same applied
+  /// index (spec/mvcc.md §8).
   public long logicalBytes() {
     return liveBytes + historyBytes() + HistoryEntry.ROW_COST * leases;
   }
 
-  /// The size that quotas use. It is never more than etcd would need for the same content, and
-  /// never less than half of what is stored (decision 22). It falls as soon as a compaction is
-  /// applied. It is at least 1, because clients read 0 as unknown.
+  /// Returns the size counted against the quota. It never exceeds etcd's size for the same data, is
+  /// never less than half of what is stored (decision 22), and drops as soon as a compaction is
+  /// applied. The minimum is 1, because clients treat 0 as unknown.
   public long countedBytes() {
     return Math.max(1, Math.max(liveBytes, logicalBytes() / 2) - SPARED_ROW_COST * liveKeys);
   }

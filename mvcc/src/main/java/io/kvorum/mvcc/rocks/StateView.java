@@ -2,13 +2,12 @@ package io.kvorum.mvcc.rocks;
 
 import org.jspecify.annotations.Nullable;
 
-/// A consistent state of all families. It is either a published one ([PinnedView]), or the
-/// applier's: the database and everything in the current batch that is not written yet
-/// ([StateBatch], spec/mvcc.md §4).
+/// A consistent view of all column families: either a published snapshot ([PinnedView]) or the
+/// database overlaid with the applier's pending writes ([StateBatch], spec/mvcc.md §4).
 public interface StateView {
-  /// The value of a row in a new array, or `null` if there is no such row.
+  /// Returns a copy of the row's value, or `null` if it does not exist.
   byte @Nullable [] get(Family family, byte[] key);
 
-  /// The rows of `[from, end)`. A `null` end is no bound.
+  /// Returns a cursor over `[from, end)`; a `null` end means unbounded.
   RowCursor scan(Family family, byte[] from, byte @Nullable [] end);
 }

@@ -7,18 +7,18 @@ import org.jspecify.annotations.Nullable;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.Status;
 
-/// The disk or RocksDB has failed, or stored bytes are damaged. The operation is never retried,
-/// because nobody knows how much of it was written. The member must stop serving and say why.
+/// Thrown on a disk error, a RocksDB error or data corruption. The operation is never retried,
+/// because it may have been partially written. The member must stop serving and report the cause.
 public final class StorageFailure extends RuntimeException {
-  /// What an operator has to look at.
+  /// The failure category, as relevant to an operator.
   public enum Kind {
     /// No space left on the device.
     DISK_FULL,
-    /// The process or the system has reached its limit of open files.
+    /// The process or system open file limit was reached.
     TOO_MANY_OPEN_FILES,
-    /// Bytes on the disk are not those that were written.
+    /// The stored data is corrupt.
     DAMAGED,
-    /// Any other error of the device, the file system or RocksDB.
+    /// Any other device, file system or RocksDB error.
     DEVICE
   }
 
@@ -38,7 +38,7 @@ public final class StorageFailure extends RuntimeException {
     return kind;
   }
 
-  /// Stored bytes violate the format.
+  /// Creates an exception for malformed stored data.
   @FormatMethod
   public static StorageFailure damaged(@FormatString String format, Object... arguments) {
     return new StorageFailure(Kind.DAMAGED, String.format(Locale.ROOT, format, arguments));
@@ -48,8 +48,8 @@ public final class StorageFailure extends RuntimeException {
     return new StorageFailure(kindOf(cause), action + ": " + cause.getMessage(), cause);
   }
 
-  /// This failure with the directory of its database in the message, unless that names a file
-  /// there.
+  /// Returns this failure with the database directory appended to its message, unless the message
+  /// already contains it.
   StorageFailure in(String directory) {
     String message = String.valueOf(getMessage());
     return message.contains(directory)
@@ -57,7 +57,7 @@ public final class StorageFailure extends RuntimeException {
         : new StorageFailure(kind, message + " in " + directory, this);
   }
 
-  /// Classifies any error of the disk, the file system or RocksDB by its chain of causes.
+  /// Classifies a disk, file system or RocksDB error by walking its cause chain.
   public static Kind kindOf(Throwable failure) {
     for (Throwable at = failure; at != null; at = at.getCause()) {
       String message = String.valueOf(at.getMessage());

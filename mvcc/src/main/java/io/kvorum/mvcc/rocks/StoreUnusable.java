@@ -1,18 +1,18 @@
 package io.kvorum.mvcc.rocks;
 
-/// The state database cannot be opened. Nothing on the disk was changed.
+/// Thrown when the state database cannot be opened. Nothing on disk has been modified.
 public final class StoreUnusable extends RuntimeException {
-  /// The reason, in terms of what an operator has to do.
+  /// The failure category, as relevant to an operator.
   public enum Reason {
-    /// Another process, or another store of this process, has the directory open.
+    /// The directory is in use by another process, or by another store in this process.
     LOCKED,
-    /// Written by a newer version of the product.
+    /// The database was written by a newer version of Kvorum.
     NEWER_FORMAT,
-    /// Not a state database, damaged, or not accessible.
+    /// The database is corrupt, inaccessible or not a state database.
     UNREADABLE,
     /// No space left on the device.
     DISK_FULL,
-    /// The native library of RocksDB could not be unpacked or loaded.
+    /// RocksDB's native library could not be extracted or loaded.
     NO_NATIVE_LIBRARY
   }
 

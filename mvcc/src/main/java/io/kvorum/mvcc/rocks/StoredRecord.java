@@ -3,21 +3,21 @@ package io.kvorum.mvcc.rocks;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 
-/// One version of a key, decoded in place (spec/mvcc.md §2.1, §2.2). It is a live record, or the
-/// tombstone of a delete.
+/// A version of a key, either a live record or a tombstone, decoded in place (spec/mvcc.md §2.1,
+/// §2.2).
 ///
 /// | field | encoding | |
 /// |---|---|---|
-/// | flags | 1 B | bits 0–1: 1 live, 2 tombstone; bit 2: lease present; rest 0 |
+/// | flags | 1 B | bits 0–1: 1 live, 2 tombstone; bit 2: lease present; others 0 |
 /// | mod main, mod sub | varint, varint | |
 /// | create | varint (mod main − create main), varint create sub | first put of this generation |
 /// | ordinal | varint ≥ 1 | position in the chain (mvcc-K2), not the version |
 /// | version | varint | live only |
 /// | lease | 8 B | only if flagged, never 0 |
 /// | pointers | varint (mod main − pointer main), varint sub | per i ≥ 1 with 8^i ≤ ordinal (mvcc-K3) |
-/// | value | the rest | live only |
+/// | value | remaining bytes | live only |
 ///
-/// Immutable. It keeps the encoded bytes, because an entry's `old` is a copy of them.
+/// Immutable. The encoded bytes are retained because history entries copy them verbatim.
 public final class StoredRecord {
   static final int LIVE = 1;
   static final int TOMBSTONE = 2;
@@ -66,7 +66,7 @@ public final class StoredRecord {
     }
   }
 
-  /// Decodes a complete value of `latest` or `deleted`.
+  /// Decodes a value from the `latest` or `deleted` column family.
   public static StoredRecord parse(byte[] bytes) {
     return new StoredRecord(bytes, 0, bytes.length);
   }
@@ -75,7 +75,7 @@ public final class StoredRecord {
     return new StoredRecord(bytes, from, to);
   }
 
-  /// The number of skip pointers of a record with this ordinal: the largest i with 8^i ≤ ordinal.
+  /// Returns the number of skip pointers for this ordinal: the largest i with 8^i ≤ ordinal.
   static int levels(long ordinal) {
     return (Long.SIZE - 1 - Long.numberOfLeadingZeros(ordinal)) / 3;
   }
@@ -91,7 +91,7 @@ public final class StoredRecord {
 
   private long earlier(long delta) {
     if (delta > modMain) {
-      throw StorageFailure.damaged("revision %d cannot be preceded by %d others", modMain, delta);
+      throw StorageFailure.damaged("revision %d has out-of-range delta %d", modMain, delta);
     }
     return modMain - delta;
   }
@@ -124,13 +124,13 @@ public final class StoredRecord {
     return version;
   }
 
-  /// The lease to which this put has attached the key, 0 for none.
+  /// Returns the ID of the attached lease, or 0 for none.
   public long lease() {
     return lease;
   }
 
-  /// The pointers. They are decoded at each call, because most records are only read for their
-  /// value.
+  /// Decodes the skip pointers. This is done on demand, because most records are read only for
+  /// their value.
   Pointers pointers() {
     int levels = levels(ordinal);
     long[] mains = new long[levels];
@@ -143,7 +143,7 @@ public final class StoredRecord {
     return new Pointers(mains, subs);
   }
 
-  /// The skip pointers of a record, from level 1 on.
+  /// A record's skip pointers, starting at level 1.
   @SuppressWarnings("ArrayRecordComponent") // never compared
   record Pointers(long[] mains, int[] subs) {
     static final Pointers NONE = new Pointers(new long[0], new int[0]);
@@ -161,8 +161,8 @@ public final class StoredRecord {
     }
   }
 
-  /// The revision of the farthest pointer that is not before (`endMain`, `endSub`), or else the
-  /// record's own revision (mvcc-K5).
+  /// Returns the farthest skip pointer at or after (`endMain`, `endSub`), or the record's own
+  /// revision if there is none (mvcc-K5).
   public Target farthest(long endMain, int endSub) {
     Pointers pointers = pointers();
     for (int level = pointers.levels(); level > 0; level--) {
@@ -174,15 +174,15 @@ public final class StoredRecord {
     return new Target(modMain, modSub);
   }
 
-  /// The revision of the entry that has to be read next.
+  /// The revision of the next history entry to read.
   public record Target(long main, int sub) {}
 
-  /// This record, copied if it would otherwise keep a much larger array reachable.
+  /// Returns this record, or a copy if it would otherwise retain a much larger backing array.
   public StoredRecord detached() {
     return bytes.length <= 4L * encodedSize() ? this : parse(Arrays.copyOfRange(bytes, from, to));
   }
 
-  /// The array from which this record was decoded. Must not be changed.
+  /// Returns the backing array, which must not be modified.
   public byte[] bytes() {
     return bytes;
   }
@@ -199,7 +199,7 @@ public final class StoredRecord {
     return to - from;
   }
 
-  /// Copies the encoded record into `target`, beginning at `at`.
+  /// Copies the encoded record into `target` at offset `at`.
   public void copyTo(byte[] target, int at) {
     System.arraycopy(bytes, from, target, at, to - from);
   }
@@ -209,7 +209,7 @@ public final class StoredRecord {
     target.put(bytes, from, to - from);
   }
 
-  /// Where the value starts in [#bytes()]; it ends after [#valueSize()] bytes.
+  /// Returns the offset of the value in [#bytes()]. Its length is [#valueSize()].
   public int valueFrom() {
     return valueFrom;
   }

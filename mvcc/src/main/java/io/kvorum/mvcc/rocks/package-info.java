@@ -1,16 +1,16 @@
-/// The state on disk: the exact bytes of every record, and the RocksDB database that contains them.
+/// The on-disk state: the record formats and the RocksDB database that stores them.
 ///
-/// No other package uses RocksDB. Keys and values are plain `byte[]` here. They are passed to and
-/// from native code, and never changed after they were filled; a wrapper for each row would cost
-/// too much in a scan of millions. For the same reason a missing row is `null` here, and nowhere
-/// above.
+/// No other package uses RocksDB. Keys and values are plain `byte[]`, passed to and from native
+/// code and never modified once filled, because a wrapper per row is too expensive when scanning
+/// millions of rows. For the same reason this package, unlike the layers above it, returns `null`
+/// for a missing row.
 ///
-/// The thread `apply` owns [io.kvorum.mvcc.rocks.StateBatch] and
-/// [io.kvorum.mvcc.rocks.BlockLedger]. Any thread may read a [io.kvorum.mvcc.rocks.PinnedView]
-/// until its last user has released it. [io.kvorum.mvcc.rocks.StateDb] counts all users and closes
-/// last. May depend on RocksDB and `io.kvorum.invariant` only.
+/// [io.kvorum.mvcc.rocks.StateBatch] and [io.kvorum.mvcc.rocks.BlockLedger] are confined to the
+/// `apply` thread. Any thread can read a [io.kvorum.mvcc.rocks.PinnedView] until its last reference
+/// is released. [io.kvorum.mvcc.rocks.StateDb] is reference counted and closes last. This package
+/// may depend only on RocksDB and `io.kvorum.invariant`.
 ///
-/// Start reading at [io.kvorum.mvcc.rocks.Family], then [io.kvorum.mvcc.rocks.StoredRecord],
+/// Start with [io.kvorum.mvcc.rocks.Family], then [io.kvorum.mvcc.rocks.StoredRecord],
 /// [io.kvorum.mvcc.rocks.HistoryEntry] and [io.kvorum.mvcc.rocks.StateDb].
 @NullMarked
 package io.kvorum.mvcc.rocks;

@@ -8,13 +8,13 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.Executor;
 
-/// Advances the cohorts of an event loop that are behind. A cohort first sends its pending events,
-/// then reads from the ring, and from history what the ring no longer contains.
+/// Schedules catch-up for an event loop's unsynced watcher groups. A group first sends its pending
+/// events, then reads from the ring buffer, falling back to history for evicted revisions.
 ///
-/// The cohorts take turns of one slice each. A cohort gets events only while its stream is ready,
-/// so a slow client slows down nobody else. The last slice that was read is kept while there are
-/// readers. A cohort whose next revision is in a slice that is being read waits for this slice. A
-/// thousand streams that resume together therefore read history about once.
+/// Groups are served round-robin, one slice at a time, and only while their stream is ready, so a
+/// slow client does not affect others. The last slice read is cached while there are readers, and a
+/// group waits for an in-flight read that covers its next revision. A thousand streams that resume
+/// together therefore read history about once.
 final class CatchUp {
   private static final int MAX_READS = 2;
 
@@ -30,7 +30,7 @@ final class CatchUp {
   private final Set<Long> reading = new HashSet<>();
   private List<RevisionBlock> lastRead = List.of();
 
-  /// @param moreToDo asks the event loop for another turn
+  /// @param moreToDo schedules another run on the event loop
   CatchUp(
       WatchFeed feed, HistoryReads history, WatchLimits limits, Executor loop, Runnable moreToDo) {
     this.feed = feed;
@@ -42,12 +42,12 @@ final class CatchUp {
     this.large = new LargeRevisions(history, limits.large(), loop, this);
   }
 
-  /// Asks the event loop for another turn.
+  /// Schedules another run on the event loop.
   void takeTurn() {
     moreToDo.run();
   }
 
-  /// Lets `cohort` take a step in one of the next turns.
+  /// Queues `cohort` for an upcoming run.
   void wake(Cohort cohort) {
     if (cohort.activity() == Activity.IDLE) {
       cohort.activity(Activity.QUEUED);
@@ -56,19 +56,19 @@ final class CatchUp {
     }
   }
 
-  /// `cohort` has pending events that its stream does not accept now.
+  /// Tracks a group whose pending events are blocked by backpressure.
   void hold(Cohort cohort) {
     held.hold(cohort);
   }
 
-  /// `cohort` no longer exists.
+  /// Stops tracking a group that has been removed.
   void forget(Cohort cohort) {
     cohort.dropPending();
     held.release(cohort);
     cohort.activity(Activity.RETIRED);
   }
 
-  /// Takes up to `maxSteps` steps.
+  /// Runs up to `maxSteps` catch-up steps.
   void run(int maxSteps) {
     for (int steps = 0; steps < maxSteps && !queue.isEmpty(); steps++) {
       Cohort cohort = queue.remove();
@@ -125,7 +125,7 @@ final class CatchUp {
     }
   }
 
-  /// Sends pending events. Returns whether none are left.
+  /// Sends pending events. Returns whether all were sent.
   private boolean sendPending(Cohort cohort) {
     if (cohort.sendPending()) {
       held.release(cohort);
@@ -159,7 +159,7 @@ final class CatchUp {
     }
   }
 
-  /// Whether a slice that is being read probably contains the revision.
+  /// Returns whether an in-flight read is likely to cover the revision.
   private boolean isBeingRead(long revision) {
     for (long from : reading) {
       if (from <= revision && revision < from + limits.slice().events()) {
@@ -180,7 +180,7 @@ final class CatchUp {
       }
     }
     if (cohort.activity() == Activity.READING) {
-      // Takes its step now, before another slice replaces this one.
+      // Advance the group now, before another slice replaces this one.
       cohort.activity(Activity.IDLE);
       step(cohort);
       cohort.stream().report();
@@ -195,13 +195,13 @@ final class CatchUp {
     }
   }
 
-  /// A compaction has removed the revisions that `cohort` would read next.
+  /// Called when the revisions that `cohort` needs next have been compacted.
   void overtaken(Cohort cohort, long compacted) {
     long newest = Math.max(compacted, feed.newest().compacted());
     cohort.stream().cohorts().cancelBelow(cohort, newest);
   }
 
-  /// The most heap that matched events of streams that are not ready can occupy.
+  /// Returns an upper bound on the heap used by matched events for streams that are not ready.
   long heldBytes() {
     return held.bytes();
   }

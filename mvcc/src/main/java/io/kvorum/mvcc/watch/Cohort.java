@@ -4,7 +4,7 @@ import io.kvorum.invariant.Invariant;
 import java.util.ArrayDeque;
 import java.util.List;
 
-/// Watchers of one stream that move through history together.
+/// A group of watchers on one stream that advance through history together.
 ///
 /// ```
 ///    sent                pending                 not yet matched
@@ -12,14 +12,14 @@ import java.util.List;
 ///          replayFrom                      position
 /// ```
 ///
-/// Matched events wait in `pending` until the stream accepts them. They can be dropped at any time:
-/// `position` then returns to `replayFrom`, and they are matched again. Watchers that got their
-/// events in the meantime do not get them twice, because each remembers its own next revision.
+/// Matched events are queued in `pending` until the stream accepts them. They can be dropped at any
+/// time, which rewinds `position` to `replayFrom` so that they are matched again. Each watcher
+/// tracks its own next revision, so no event is delivered twice.
 final class Cohort {
-  /// The most events that are matched at a time: 10,000 watchers of one key may get each revision.
+  /// Caps the events matched per step, since one revision can fan out to 10,000 watchers of a key.
   private static final int MAX_MATCHED_EVENTS = 16_384;
 
-  /// The state of a cohort that is behind, in the queues of [CatchUp].
+  /// The scheduling state of an unsynced group in [CatchUp].
   enum Activity {
     IDLE,
     QUEUED,
@@ -69,16 +69,18 @@ final class Cohort {
     return position;
   }
 
-  /// Continues at `revision`. Other code has handled the revisions in between, or no watcher here
-  /// needs them.
+  /// Skips to `revision`. The intervening revisions were handled elsewhere or are not needed by
+  /// this group.
   void skipTo(long revision) {
-    Invariant.check(pending.isEmpty(), "the cohort at %d skips its pending events", position);
-    Invariant.check(revision >= position, "the cohort at %d cannot skip to %d", position, revision);
+    Invariant.check(
+        pending.isEmpty(), "watcher group at %d would skip its pending events", position);
+    Invariant.check(
+        revision >= position, "watcher group at %d cannot skip to %d", position, revision);
     position = revision;
   }
 
-  /// Returns to `revision`, for a watcher that starts there. The other watchers remember how far
-  /// they have got, so that a compaction up to there does not end them.
+  /// Rewinds to `revision` for a watcher that starts there. Existing watchers record their progress
+  /// first, so that compacting revisions they have already seen does not cancel them.
   void lowerTo(long revision) {
     dropPending();
     for (Watcher watcher : stream.watchersOf(this)) {
@@ -87,19 +89,21 @@ final class Cohort {
     position = Math.min(position, revision);
   }
 
-  /// Matches blocks until enough events are pending. The first block must be the one at the
+  /// Matches blocks until enough events are pending. The first block must be at the group's
   /// position.
   ///
-  /// @param headerRevision revision of the store, for the headers of responses
+  /// @param headerRevision the store revision for response headers
   void feed(List<RevisionBlock> blocks, long headerRevision) {
     Invariant.check(
-        pending.isEmpty(), "the cohort at %d got blocks while events are pending", position);
+        pending.isEmpty(),
+        "watcher group at %d received blocks while events are pending",
+        position);
     replayFrom = position;
     Matching matching = new Matching(index, watcher -> true);
     for (RevisionBlock block : blocks) {
       Invariant.check(
           block.revision() == position,
-          "the cohort at %d got revision %d",
+          "watcher group at %d received revision %d",
           position,
           block.revision());
       matching.add(block);
@@ -114,8 +118,8 @@ final class Cohort {
     }
   }
 
-  /// Keeps events of the revision that the event loop has just matched, because the stream did not
-  /// accept them.
+  /// Queues events from the revision that the event loop just matched, after the stream declined
+  /// them.
   void hold(Delivery delivery, RevisionBlock block) {
     if (pending.isEmpty()) {
       replayFrom = block.revision();
@@ -125,8 +129,8 @@ final class Cohort {
     enqueue(delivery, block.revision());
   }
 
-  /// Keeps the events that one watcher gets at the position. The cohort stays there until all its
-  /// watchers have got theirs.
+  /// Queues one watcher's events at the current position. The group does not advance until all its
+  /// watchers have received theirs.
   void keep(Delivery delivery, long heapBytes) {
     replayFrom = position;
     pendingBytes += heapBytes;
@@ -138,7 +142,7 @@ final class Cohort {
     pendingEvents += delivery.events().size();
   }
 
-  /// Sends pending events while the stream accepts them. Returns whether none are left.
+  /// Sends pending events while the stream accepts them. Returns whether all were sent.
   boolean sendPending() {
     while (!pending.isEmpty()) {
       Pending first = pending.element();
@@ -170,7 +174,7 @@ final class Cohort {
     return pendingEvents;
   }
 
-  /// The most heap that the pending events can occupy.
+  /// Returns an upper bound on the heap used by pending events.
   long pendingBytes() {
     return pendingBytes;
   }

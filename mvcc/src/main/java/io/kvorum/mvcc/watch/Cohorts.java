@@ -4,22 +4,21 @@ import io.kvorum.invariant.Invariant;
 import java.util.ArrayList;
 import java.util.List;
 
-/// The positions of one stream. Its *live* watchers follow the newest revisions as fast as the
-/// stream accepts them. A few *late* cohorts still read the past, and join the live watchers when
-/// they arrive there.
+/// The watcher groups of one stream. The *live* group follows new revisions as fast as the stream
+/// accepts them. A few *unsynced* groups read history, and merge into the live group once they
+/// catch up.
 ///
 /// ```
-///            late cohorts                      live cohort        synced position = present
+///        unsynced groups                       live group           synced position
 ///  ─────●──────────●───────────────────────────────●─────────────────────●──▶ revisions
-///       └──────────┴── join when they arrive ──────▶└── synced when it ──▶┘
+///       └──────────┴──── merge when caught up ────▶└───── resyncs ──────▶┘
 /// ```
 ///
-/// While the live cohort is synced, its position is that of [SyncedWatchers], and a revision costs
-/// the stream nothing unless it matches.
+/// While the live group is synced it shares the position of [SyncedWatchers], so revisions that do
+/// not match cost the stream nothing.
 final class Cohorts {
-  /// Watchers that start far apart get a cohort each, so that the near one need not wait for the
-  /// far one. Once there are this many cohorts, further watchers share the one that is furthest
-  /// behind.
+  /// Watchers that start far apart get separate groups, so that a nearly synced watcher does not
+  /// wait for one far behind. At this limit, new watchers join the group that is furthest behind.
   private static final int MAX_LATE_COHORTS = 4;
 
   private final WatchStream stream;
@@ -42,7 +41,7 @@ final class Cohorts {
     return liveIsSynced;
   }
 
-  /// Whether every watcher has got everything below the synced position.
+  /// Returns whether all watchers have caught up to the synced position.
   boolean areCaughtUp() {
     return liveIsSynced && late.isEmpty();
   }
@@ -51,7 +50,7 @@ final class Cohorts {
     return liveIsSynced && watcher.cohort() == live;
   }
 
-  /// How many watchers are not caught up.
+  /// Returns the number of watchers that have not caught up.
   int slowWatchers() {
     int slow = liveIsSynced ? 0 : live.size();
     for (Cohort cohort : late) {
@@ -68,7 +67,7 @@ final class Cohorts {
     return events;
   }
 
-  /// Adds a new watcher at the revision with which it starts.
+  /// Adds a new watcher at its start revision.
   void place(Watcher watcher) {
     if (watcher.next() >= livePosition()) {
       joinLive(watcher);
@@ -79,7 +78,7 @@ final class Cohorts {
     catchUp.wake(cohort);
   }
 
-  /// Removes a watcher that has ended.
+  /// Removes a canceled watcher.
   void remove(Watcher watcher) {
     Cohort cohort = watcher.cohort();
     if (cohort == null) {
@@ -94,8 +93,8 @@ final class Cohorts {
     }
   }
 
-  /// Sends events of the revision that was just matched. If the stream does not accept them, the
-  /// live cohort is no longer synced.
+  /// Sends events from the revision just matched. If the stream cannot accept them, the live group
+  /// becomes unsynced.
   void deliverLive(Delivery delivery, RevisionBlock block) {
     if (liveIsSynced && stream.accepts(delivery)) {
       stream.deliver(delivery, block.revision());
@@ -107,7 +106,8 @@ final class Cohorts {
     stream.report();
   }
 
-  /// The event loop has fallen behind. The live cohort continues on its own from `position`.
+  /// Called when the event loop has fallen behind. The live group catches up separately from
+  /// `position`.
   void fallBehind(long position) {
     if (liveIsSynced) {
       liveIsSynced = false;
@@ -116,8 +116,8 @@ final class Cohorts {
     }
   }
 
-  /// The revision at which `cohort` has nothing more to read. For the live cohort this is the
-  /// synced position, for a late one the position of the live cohort.
+  /// Returns the revision that `cohort` must catch up to: the synced position for the live group,
+  /// and the live group's position for the others.
   long end(Cohort cohort) {
     return cohort == live ? synced.position() : livePosition();
   }
@@ -126,7 +126,7 @@ final class Cohorts {
     return liveIsSynced ? synced.position() : live.position();
   }
 
-  /// `cohort` has sent everything below its [#end].
+  /// Called when `cohort` has sent everything below its [#end].
   void arrived(Cohort cohort) {
     if (cohort == live) {
       liveIsSynced = true;
@@ -140,8 +140,7 @@ final class Cohorts {
     retire(cohort);
   }
 
-  /// History below `compacted` is deleted. The watchers of `cohort` that need it end, the others
-  /// continue.
+  /// Cancels the watchers in `cohort` that need history below `compacted`. The others continue.
   void cancelBelow(Cohort cohort, long compacted) {
     for (Watcher watcher : stream.watchersOf(cohort)) {
       if (Math.max(watcher.next(), cohort.position()) < compacted) {
@@ -151,7 +150,7 @@ final class Cohorts {
     cohort.skipTo(Math.max(cohort.position(), Math.min(compacted, end(cohort))));
   }
 
-  /// The stream accepts events again.
+  /// Called when the stream becomes ready again.
   void ready() {
     if (!liveIsSynced) {
       catchUp.wake(live);
@@ -173,7 +172,7 @@ final class Cohorts {
   }
 
   private void retire(Cohort cohort) {
-    Invariant.check(late.remove(cohort), "a late cohort is retired twice");
+    Invariant.check(late.remove(cohort), "unsynced watcher group removed twice");
     catchUp.forget(cohort);
   }
 

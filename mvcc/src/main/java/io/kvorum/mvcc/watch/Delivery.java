@@ -3,7 +3,7 @@ package io.kvorum.mvcc.watch;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Events of one watcher that are sent in one response.
+/// The events sent to one watcher in a single response.
 final class Delivery {
   private final Watcher watcher;
   private final List<WatchEvent> events;
@@ -13,7 +13,7 @@ final class Delivery {
     this(watcher, new ArrayList<>(1), 0);
   }
 
-  /// All events of one revision.
+  /// Creates a batch with all events from one revision.
   Delivery(Watcher watcher, List<WatchEvent> events, long revision) {
     this.watcher = watcher;
     this.events = events;
@@ -33,7 +33,7 @@ final class Delivery {
     return events;
   }
 
-  /// How many bytes the events take in a response.
+  /// Returns the serialized size of the events in a response.
   long eventBytes() {
     boolean withPrevious = watcher.delivered().withPrevious();
     long bytes = 0;

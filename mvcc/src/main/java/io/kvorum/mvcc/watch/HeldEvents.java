@@ -3,9 +3,8 @@ package io.kvorum.mvcc.watch;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
-/// The cohorts of an event loop whose streams have not yet accepted all matched events. The one
-/// that waits longest is the first. If their events together take too much heap, the first cohorts
-/// drop theirs and read them again later.
+/// Bounds the heap used by an event loop's matched but unsent events. When the limit is exceeded,
+/// the groups that have waited longest drop their events and reread them later.
 final class HeldEvents {
   private final long maxBytes;
   private final Map<Cohort, Long> holders = new LinkedHashMap<>();

@@ -7,38 +7,37 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
 
-/// The part of the store that late watchers read. Any thread.
+/// The store operations that unsynced watchers use to catch up. Thread-safe.
 interface History {
 
-  /// The newest readable revision.
+  /// Returns the latest readable revision.
   long head();
 
-  /// Reads whole revisions from `from` on, limited to about `maxEvents` and `maxBytes`, but at
-  /// least one, unless the first is too large to be read at once. `from` must not be above
-  /// [#head()].
+  /// Reads whole revisions starting at `from`, up to about `maxEvents` and `maxBytes`. Returns at
+  /// least one unless the first is too large to buffer. `from` must not exceed [#head()].
   Slice read(long from, int maxEvents, long maxBytes);
 
-  /// Opens one revision of any size, which must not be above [#head()].
+  /// Opens a revision of any size, which must not exceed [#head()].
   Opened open(long revision, Previous previous);
 
   /// The result of a read.
   sealed interface Slice {
-    /// Consecutive revisions, beginning with the requested one; none if that is too large.
+    /// Consecutive revisions starting with the requested one, or none if that one is too large.
     record Read(List<ChangeSet> changes) implements Slice {}
 
-    /// The requested revision is compacted.
+    /// The requested revision has been compacted.
     record Compacted(long compactedRevision) implements Slice {}
   }
 
   /// The result of opening a revision.
   sealed interface Opened {
-    /// The changes of the revision. All of them can be read until this is closed, even if the
-    /// revision is compacted meanwhile. It must be closed soon. Used by one thread at a time.
+    /// The revision's changes. They remain readable until closed, even if the revision is compacted
+    /// concurrently, and must be closed promptly. Not thread-safe.
     ///
-    /// @param next returns the next change in order; none at the end
+    /// @param next returns the next change, or empty at the end
     record Changes(Supplier<Optional<Change>> next, Runnable close) implements Opened {}
 
-    /// The revision is compacted.
+    /// The revision has been compacted.
     record Compacted(long compactedRevision) implements Opened {}
   }
 }

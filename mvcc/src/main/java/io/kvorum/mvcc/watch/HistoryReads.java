@@ -15,24 +15,23 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
-/// Reads slices of history on worker threads, for late watchers of all event loops.
+/// Loads history slices on worker threads for the unsynced watchers of all event loops.
 ///
-/// Writers have priority. If an event loop takes long to get to a slice, the machine is busy, and
-/// the next read waits several times as long. The wait ends early once the store has written enough
-/// new revisions: half as many as the last slice contained for one reader, and fewer for each if
-/// there are more. Waiting therefore never prevents a reader from catching up.
+/// Writes take priority. Event loop lag in picking up a slice indicates that the machine is busy,
+/// so the next read backs off for a multiple of that lag. The backoff ends early once the store has
+/// written enough new revisions: half the size of the last slice for a single reader, and fewer
+/// with more readers. Backoff therefore never prevents a reader from catching up.
 ///
-/// A failure of the store is not caught here. It reaches the uncaught-exception handler of the
-/// workers, which stops the member.
+/// Store failures propagate to the workers' uncaught exception handler, which stops the member.
 final class HistoryReads {
-  /// The next read waits this many times as long as the event loop was late.
+  /// The backoff as a multiple of the event loop lag.
   private static final int COURTESY = 16;
 
-  /// The longest wait. An event loop may be late because of its watchers, and they must not slow
-  /// down themselves.
+  /// Caps the backoff. The lag can be caused by the watchers themselves, which must not throttle
+  /// their own progress.
   private static final long MAX_WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(30);
 
-  /// How often a waiting reader checks how much was written.
+  /// How often a reader polls the current revision while backing off.
   private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
   private final History history;
@@ -43,17 +42,18 @@ final class HistoryReads {
   private volatile LastSlice last = new LastSlice(0, 0, 0);
   private volatile boolean closed;
 
-  /// The last slice that an event loop got, and how long the loop took to get to it.
+  /// Statistics for the last slice passed to an event loop, including the loop's lag in picking it
+  /// up.
   ///
-  /// @param head the newest revision when the slice was read
+  /// @param head the current revision when the slice was read
   private record LastSlice(int revisions, long head, long lateNanos) {}
 
   sealed interface Slice {
-    /// Consecutive revisions, beginning with the requested one; or only the mark of a revision that
-    /// is too large.
+    /// Consecutive revisions starting with the requested one, or a single placeholder for an
+    /// oversized revision.
     record Read(List<RevisionBlock> blocks) implements Slice {}
 
-    /// The requested revision is compacted.
+    /// The requested revision has been compacted.
     record Overtaken(long compacted) implements Slice {}
 
     private int revisions() {
@@ -73,9 +73,9 @@ final class HistoryReads {
     return history.head();
   }
 
-  /// Reads from `from` on, and passes the slice to `reader` on the event loop.
+  /// Reads a slice starting at `from` and passes it to `reader` on the event loop.
   ///
-  /// @param readers how many cohorts of the loop want to read now, including this one
+  /// @param readers the number of groups on this loop that need a read, including this one
   void read(long from, int readers, Executor loop, Consumer<Slice> reader) {
     workers.execute(
         () -> {
@@ -120,9 +120,8 @@ final class HistoryReads {
     };
   }
 
-  /// Passes every event of the survey's revision to `survey`, then calls `reader` on the event
-  /// loop. Its argument is empty, or the compacted revision if a compaction has overtaken this
-  /// read.
+  /// Feeds every event in the revision to `survey`, then invokes `reader` on the event loop with
+  /// the compacted revision if the revision has been compacted, or empty otherwise.
   void pass(Survey survey, Executor loop, Consumer<OptionalLong> reader) {
     workers.execute(
         () -> {
@@ -148,18 +147,18 @@ final class HistoryReads {
     }
   }
 
-  /// The result of opening the events of a watcher.
+  /// The result of opening a watcher's events for streaming.
   sealed interface Opening {
     record Opened(LargeEvents events) implements Opening {}
 
-    /// The revision is compacted.
+    /// The revision has been compacted.
     record Overtaken(long compacted) implements Opening {}
   }
 
-  /// Opens the events of a watcher that gets too many for memory. Passes them to `reader` on the
-  /// event loop, and calls `ended` when they were closed.
+  /// Opens a watcher's events for streaming when they are too large to buffer. Passes them to
+  /// `reader` on the event loop, and invokes `ended` once they are closed.
   ///
-  /// @param pieceBytes heap for the events that are read at a time
+  /// @param pieceBytes the heap budget per chunk
   void open(
       Survey.Found.Many found,
       long pieceBytes,
@@ -195,7 +194,7 @@ final class HistoryReads {
         });
   }
 
-  /// Ends all reading. After the reads that are running now, nothing keeps the store open.
+  /// Stops all reads. Once the in-flight reads finish, nothing here holds the store open.
   void close() {
     closed = true;
     open.forEach(LargeEvents::free);

@@ -8,17 +8,17 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// Key ranges, each with its watchers. Finds all ranges that contain a key.
+/// An interval tree of watched key ranges.
 ///
-/// An AVL tree ordered by (start, end). Every node also knows the greatest end in its subtree, so
-/// that a search skips subtrees that end before the key. With n ranges of which k match, adding and
-/// removing take O(log n), and finding takes O(min(n, k log n)). The recursion is as deep as the
-/// tree, at most 1.45 log n.
+/// Implemented as an AVL tree ordered by (start, end), with each node augmented by the maximum end
+/// in its subtree so that searches can prune subtrees. For n ranges and k matches, insertion and
+/// removal take O(log n) and a search takes O(min(n, k log n)). The recursion depth is at most 1.45
+/// log n.
 final class IntervalIndex {
   private @Nullable Node root;
   private int size;
 
-  /// The group of exactly this range, which is added if it is missing.
+  /// Returns the watcher list for exactly this range, creating it if absent.
   WatcherGroup groupOf(KeyRange range) {
     for (Node node = root; node != null; ) {
       int order = compare(range, node.group.range());
@@ -33,13 +33,13 @@ final class IntervalIndex {
     return group;
   }
 
-  /// Removes the group of exactly this range, which must exist.
+  /// Removes the entry for exactly this range, which must exist.
   void remove(KeyRange range) {
     root = remove(root, range);
     size--;
   }
 
-  /// Passes every group whose range contains `key` to `found`, in (start, end) order.
+  /// Passes the watcher list of every range containing `key` to `found`, in (start, end) order.
   void find(ByteString key, Consumer<WatcherGroup> found) {
     find(root, key, found);
   }
@@ -160,7 +160,7 @@ final class IntervalIndex {
     return byStart != 0 ? byStart : compareEnds(left.end(), right.end());
   }
 
-  /// An absent end is greater than every key.
+  /// An absent end sorts after every key.
   private static int compareEnds(Optional<ByteString> left, Optional<ByteString> right) {
     if (left.isEmpty() || right.isEmpty()) {
       return Boolean.compare(left.isEmpty(), right.isEmpty());

@@ -10,15 +10,15 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 
-/// The events that one watcher gets of a revision that is too large for memory. They are read in
-/// pieces while they are sent, and all of them can be read until this is closed.
+/// Streams one watcher's events, in chunks, from a revision that is too large to buffer. The events
+/// remain readable until this is closed.
 ///
-/// Owned by the event loop of the stream. Workers read the pieces.
+/// Confined to the stream's event loop; chunks are read on worker threads.
 public final class LargeEvents {
   private enum State {
     RESTING,
     READING,
-    /// Closed while a worker reads. The worker then closes the changes.
+    /// Closed during a read. The worker closes the underlying cursor when it finishes.
     ABANDONED,
     CLOSED
   }
@@ -30,9 +30,9 @@ public final class LargeEvents {
   private final Executor loop;
   private final Consumer<LargeEvents> closed;
   private final AtomicReference<State> state = new AtomicReference<>(State.RESTING);
-  private long unreadEvents; // owned by the thread that reads
+  private long unreadEvents; // confined to the reading thread
 
-  /// @param closed called once, in a task of the event loop
+  /// @param closed invoked once, as a task on the event loop
   LargeEvents(
       Found.Many found,
       History.Opened.Changes changes,
@@ -58,14 +58,14 @@ public final class LargeEvents {
     return found.events();
   }
 
-  /// The size of all events as elements of responses.
+  /// Returns the total serialized size of the events in responses.
   public long elementBytes() {
     return found.bytes();
   }
 
-  /// Reads the next events, at least one, and passes them to `taker` in a task of the event loop,
-  /// unless this was closed before. It must be called again only after that, and never after the
-  /// last event.
+  /// Reads the next non-empty chunk and passes it to `taker` as a task on the event loop, unless
+  /// this has been closed. Must not be called again until the callback has run, or after the last
+  /// event.
   public void next(Consumer<List<WatchEvent>> taker) {
     workers.execute(
         () -> {
@@ -94,7 +94,9 @@ public final class LargeEvents {
     while (unreadEvents > 0 && bytes < pieceBytes && state.get() == State.READING) {
       Optional<Change> next = changes.next().get();
       Invariant.check(
-          next.isPresent(), "revision %d has fewer events than its survey found", found.revision());
+          next.isPresent(),
+          "revision %d has fewer events than the sizing pass counted",
+          found.revision());
       Change change = next.orElseThrow();
       if (watcher.wants(change.kind()) && watcher.range().contains(change.keyValue().key())) {
         WatchEvent event = WatchEvent.of(change);
@@ -106,15 +108,15 @@ public final class LargeEvents {
     return piece;
   }
 
-  /// Ends the delivery. Another watcher may then have its turn.
+  /// Stops streaming, freeing the slot for another watcher.
   public void close() {
     if (free()) {
       loop.execute(() -> closed.accept(this));
     }
   }
 
-  /// Closes the changes, now or after the current read. Returns false if that was done already. Any
-  /// thread.
+  /// Closes the underlying cursor, immediately or after the in-flight read. Returns false if
+  /// already closed. Thread-safe.
   boolean free() {
     State before =
         state.getAndUpdate(

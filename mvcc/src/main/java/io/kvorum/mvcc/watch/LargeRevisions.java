@@ -10,16 +10,16 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.Executor;
 
-/// Moves the cohorts of an event loop past revisions that are too large for memory.
+/// Advances an event loop's watcher groups past revisions that are too large to buffer.
 ///
 /// ```
-/// arrived ──▶ survey: who gets what? ──few events──▶ kept, and sent as always ──┐
-///    ▲              └─────many events──▶ a turn ──▶ read while they are sent ───┤
-///    └─────────────────────some watcher still lacks events──────────────────────┴─▶ next revision
+/// arrive ──▶ sizing pass ──few events───▶ buffer and send normally ────┐
+///    ▲            └────────many events──▶ wait for a slot ──▶ stream ──┤
+///    └───────────────a watcher still has undelivered events────────────┴─▶ next revision
 /// ```
 ///
-/// One survey serves all cohorts that wait for it. A cohort stays before the revision until all its
-/// watchers have got their events. Each watcher remembers this by its own next revision.
+/// One sizing pass serves all waiting groups. A group stays at the revision until all its watchers
+/// have received their events, which each watcher tracks through its own next revision.
 final class LargeRevisions {
   private static final long NONE = 0;
 
@@ -33,7 +33,7 @@ final class LargeRevisions {
   private int deliveries;
   private long newest = NONE;
 
-  /// @param catchUp advances the cohorts, and calls [#survey()] at the end of each of its turns
+  /// @param catchUp advances the groups, and calls [#survey()] at the end of each run
   LargeRevisions(HistoryReads history, WatchLimits.Large limits, Executor loop, CatchUp catchUp) {
     this.history = history;
     this.limits = limits;
@@ -41,13 +41,14 @@ final class LargeRevisions {
     this.catchUp = catchUp;
   }
 
-  /// Whether `revision` is known to be too large. Only the last such revision is remembered,
-  /// because most cohorts arrive at the same one.
+  /// Returns whether `revision` is known to be too large. Only the most recent such revision is
+  /// cached, since most groups reach the same one.
   boolean isKnown(long revision) {
     return revision == newest;
   }
 
-  /// Lets `cohort` take a step. It must be before a large revision, without pending events.
+  /// Advances `cohort` by one step. It must be positioned at a large revision and have no pending
+  /// events.
   void arrive(Cohort cohort) {
     newest = cohort.position();
     List<Watcher> untold = untold(cohort);
@@ -74,7 +75,7 @@ final class LargeRevisions {
     return untold;
   }
 
-  /// Starts a survey for all cohorts that have arrived at the same revision, unless one is running.
+  /// Starts a sizing pass for all groups waiting at the same revision, unless one is in progress.
   void survey() {
     unsurveyed.removeIf(cohort -> cohort.activity() == Activity.RETIRED);
     if (surveying || unsurveyed.isEmpty()) {

@@ -5,17 +5,16 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.function.Predicate;
 
-/// Matches the events of some revisions with the watchers of an index, and collects them by
-/// watcher.
+/// Matches events against a watcher index and batches them per watcher.
 ///
-/// The events of each watcher are in revision order, and those of one revision are together.
+/// Each batch is in revision order, and a revision's events are contiguous.
 final class Matching {
   private final WatcherIndex index;
   private final Predicate<Watcher> eligible;
   private final Map<Watcher, Delivery> deliveries = new LinkedHashMap<>();
   private int events;
 
-  /// @param eligible which of the matching watchers get events
+  /// @param eligible selects which matching watchers receive events
   Matching(WatcherIndex index, Predicate<Watcher> eligible) {
     this.index = index;
     this.eligible = eligible;
@@ -34,12 +33,12 @@ final class Matching {
     }
   }
 
-  /// In the order in which the watchers were first found.
+  /// Returns the batches, ordered by each watcher's first match.
   Collection<Delivery> deliveries() {
     return deliveries.values();
   }
 
-  /// The number of events in all deliveries.
+  /// Returns the total number of events in all batches.
   int events() {
     return events;
   }

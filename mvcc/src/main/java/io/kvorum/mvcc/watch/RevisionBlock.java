@@ -5,11 +5,11 @@ import io.kvorum.mvcc.ChangeSet;
 import java.util.ArrayList;
 import java.util.List;
 
-/// All events of one revision in sub order, encoded and immutable. They are published, kept, read
-/// back and delivered as a whole. A revision that is too large for this has a block that only marks
-/// it, and its events are read from history while they are sent ([LargeRevisions]).
+/// The encoded, immutable events of one revision, in sub revision order. A block is published,
+/// buffered, read and delivered as a unit. An oversized revision is represented by an empty
+/// placeholder, and its events are streamed from history ([LargeRevisions]).
 ///
-/// @param bytes approximate heap of this block, which limits count
+/// @param bytes the approximate heap size, counted against limits
 record RevisionBlock(long revision, List<WatchEvent> events, long bytes) {
   private static final long MARK_BYTES = 64;
 
@@ -32,7 +32,8 @@ record RevisionBlock(long revision, List<WatchEvent> events, long bytes) {
     return new RevisionBlock(revision, List.of(), MARK_BYTES);
   }
 
-  /// Whether this is only a mark. Every revision has events, so a block without events is one.
+  /// Returns whether this is a placeholder. Every revision has events, so only placeholders are
+  /// empty.
   boolean isTooLarge() {
     return events.isEmpty();
   }

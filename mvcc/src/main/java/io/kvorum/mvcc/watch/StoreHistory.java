@@ -6,7 +6,7 @@ import io.kvorum.mvcc.RevisionCursor;
 import io.kvorum.mvcc.RevisionCursor.Previous;
 import io.kvorum.mvcc.RevisionRefused;
 
-/// The history of a store. Each slice is read from the newest published state.
+/// A [History] backed by an [MvccStore]. Each slice is read from the latest published state.
 record StoreHistory(MvccStore store) implements History {
   @Override
   public long head() {

@@ -7,17 +7,16 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.BiConsumer;
 
-/// Finds out what some watchers get of a revision that is too large for memory, in one pass over
-/// its events.
+/// A single pass over an oversized revision that determines how many events each watcher matches.
 ///
-/// The events of watchers that get few are kept. If all of these together become too many, those of
-/// some watchers are dropped and left to the next survey. Each survey serves at least one watcher,
-/// so that the surveys come to an end. Used by one thread at a time.
+/// Events are buffered for watchers that match only a few. If the buffers exceed the limit, some
+/// watchers' events are dropped and deferred to the next pass. Each pass serves at least one
+/// watcher, which guarantees progress. Not thread-safe.
 final class Survey {
   private final long revision;
   private final WatchLimits.Large limits;
   private final WatcherIndex index = new WatcherIndex();
-  // In the order in which they were added.
+  // In insertion order.
   private final Map<Watcher, Finding> findings = new LinkedHashMap<>();
   private Previous previous = Previous.LEFT_OUT;
   private long keptBytes;
@@ -27,21 +26,21 @@ final class Survey {
     this.limits = limits;
   }
 
-  /// What was found for one watcher.
+  /// The result for one watcher.
   sealed interface Found {
     record Nothing() implements Found {}
 
-    /// Few enough for memory.
+    /// The events fit in memory.
     ///
-    /// @param heapBytes heap that the events take
+    /// @param heapBytes the heap size of the events
     record Few(Delivery delivery, long heapBytes) implements Found {}
 
-    /// Too many for memory.
+    /// The events do not fit in memory and must be streamed.
     ///
-    /// @param bytes size of all events as elements of responses
+    /// @param bytes the total serialized size of the events in responses
     record Many(Watcher watcher, long revision, long events, long bytes) implements Found {}
 
-    /// Few events, for which there was no room this time.
+    /// The events would fit in memory, but this pass ran out of buffer space.
     record LeftOut() implements Found {}
   }
 
@@ -49,7 +48,7 @@ final class Survey {
     return revision;
   }
 
-  /// Adds a watcher that has got everything below the revision. Must be called before the pass.
+  /// Adds a watcher that has caught up to this revision. Must be called before the pass.
   void add(Watcher watcher) {
     index.add(watcher);
     findings.put(watcher, new Finding(watcher));
@@ -58,12 +57,12 @@ final class Survey {
     }
   }
 
-  /// Whether any of the watchers wants previous pairs.
+  /// Returns whether any watcher requested previous key-values.
   Previous previous() {
     return previous;
   }
 
-  /// Adds the next event of the revision.
+  /// Processes the revision's next event.
   void add(WatchEvent event) {
     index.find(
         event.key(),
@@ -75,7 +74,7 @@ final class Survey {
         });
   }
 
-  /// Passes the result of each watcher to `told`. Must be called after the pass.
+  /// Passes each watcher's result to `told`. Must be called after the pass.
   void forEach(BiConsumer<Watcher, Found> told) {
     findings.forEach((watcher, finding) -> told.accept(watcher, finding.found()));
   }

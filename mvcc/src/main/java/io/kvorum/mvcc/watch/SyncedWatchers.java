@@ -3,11 +3,11 @@ package io.kvorum.mvcc.watch;
 import io.kvorum.invariant.Invariant;
 import java.util.Collection;
 
-/// The watchers of an event loop that follow the newest revisions, in one index, and the position
-/// that they share: everything below it was matched for them.
+/// An index of an event loop's synced watchers, and their shared position. All revisions below the
+/// position have been matched.
 ///
-/// If a stream does not accept an event, it is no longer synced. Its watchers stay in the index,
-/// and are skipped until their cohort is back at the position.
+/// A stream that cannot accept an event becomes unsynced. Its watchers stay in the index but are
+/// skipped until their group catches up.
 final class SyncedWatchers {
   private final WatcherIndex index = new WatcherIndex();
   private long position;
@@ -16,12 +16,12 @@ final class SyncedWatchers {
     this.position = position;
   }
 
-  /// The next revision to be matched.
+  /// Returns the next revision to match.
   long position() {
     return position;
   }
 
-  /// Continues at `revision` without matching the revisions in between.
+  /// Skips to `revision` without matching the intervening revisions.
   void skipTo(long revision) {
     Invariant.check(
         revision >= position, "the synced position %d cannot skip to %d", position, revision);
@@ -36,7 +36,7 @@ final class SyncedWatchers {
     index.remove(watcher.leaveSynced());
   }
 
-  /// Matches the next revision for the synced streams, and advances the position.
+  /// Matches the next revision against the synced streams and advances the position.
   Collection<Delivery> match(RevisionBlock block) {
     Invariant.check(
         block.revision() == position,

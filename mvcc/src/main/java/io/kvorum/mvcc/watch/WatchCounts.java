@@ -2,8 +2,8 @@ package io.kvorum.mvcc.watch;
 
 import java.util.concurrent.atomic.LongAdder;
 
-/// The numbers of streams, watchers and events, for gauges. Any thread may read them. Each event
-/// loop adds the changes of its streams.
+/// Stream, watcher and event counts for metrics. Each event loop updates them for its own streams,
+/// and any thread can read them.
 public final class WatchCounts {
   private final LongAdder streams = new LongAdder();
   private final LongAdder watchers = new LongAdder();
@@ -23,17 +23,17 @@ public final class WatchCounts {
     return watchers.sum();
   }
 
-  /// Watchers that have not got everything yet (`etcd_debugging_mvcc_slow_watcher_total`).
+  /// Watchers that have not caught up (`etcd_debugging_mvcc_slow_watcher_total`).
   public long slowWatchers() {
     return slowWatchers.sum();
   }
 
-  /// Matched events that wait for their stream (`etcd_debugging_mvcc_pending_events_total`).
+  /// Matched events waiting to be sent (`etcd_debugging_mvcc_pending_events_total`).
   public long pendingEvents() {
     return pendingEvents.sum();
   }
 
-  /// Events that were passed to streams since the start.
+  /// Events sent to streams since startup.
   public long sentEvents() {
     return sentEvents.sum();
   }
@@ -43,7 +43,7 @@ public final class WatchCounts {
     return new Share();
   }
 
-  /// The share of one stream. Owned by the stream's event loop.
+  /// One stream's contribution to the totals. Confined to the stream's event loop.
   final class Share {
     private int knownWatchers;
     private int knownSlow;

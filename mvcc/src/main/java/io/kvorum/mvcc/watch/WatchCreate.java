@@ -3,33 +3,33 @@ package io.kvorum.mvcc.watch;
 import io.kvorum.mvcc.KeyRange;
 import java.util.Set;
 
-/// A client's request for a watcher.
+/// A request to create a watcher.
 ///
-/// @param start first revision that the watcher wants
+/// @param start the first revision to watch
 public record WatchCreate(WatcherId id, KeyRange range, Start start, Set<Option> options) {
   public WatchCreate {
     options = Set.copyOf(options);
   }
 
-  /// The id of the watcher on its stream.
+  /// The watcher's ID within its stream.
   public sealed interface WatcherId {
-    /// The next free id: 0, 1, 2, …; none is used twice.
+    /// Assigns the next free ID, counting from 0. Assigned IDs are never reused.
     record Next() implements WatcherId {}
 
-    /// An id that the client has chosen. No watcher of the stream may have it now.
+    /// A client-specified ID, which must not be in use on the stream.
     record Chosen(long id) implements WatcherId {}
   }
 
-  /// Where a watcher starts.
+  /// A watcher's start revision.
   public sealed interface Start {
-    /// After the newest revision at the time of its creation.
+    /// Starts after the current revision at creation time.
     record Now() implements Start {}
 
-    /// At this revision, which may be in the past or in the future.
+    /// Starts at the given revision, which can be in the past or the future.
     record At(long revision) implements Start {}
   }
 
-  /// What a watcher may ask for.
+  /// Watch options.
   public enum Option {
     NO_PUTS,
     NO_DELETES,

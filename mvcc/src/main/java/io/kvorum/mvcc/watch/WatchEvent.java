@@ -9,16 +9,16 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.Optional;
 
-/// The change of a key, encoded once as the API's `mvccpb.Event` and shared by all its watchers.
+/// A change to a key, encoded once as an `mvccpb.Event` and shared by all its watchers.
 ///
-/// The encoding has two parts, because only some watchers want the previous pair:
+/// The encoding is split in two, because only some watchers request the previous key-value:
 ///
 /// ```
-/// body      1: type (left out for PUT)   2: kv       a complete event without prev_kv
-/// previous  3: prev_kv                                appended for watchers that ask; may be empty
+/// body      1: type (omitted for PUT)    2: kv       a complete event without prev_kv
+/// previous  3: prev_kv                               appended on request; can be empty
 /// ```
 ///
-/// The pair of a DELETE contains only its key and its mod revision.
+/// For a DELETE, the key-value contains only the key and mod revision.
 public record WatchEvent(ByteString key, Change.Kind kind, ByteString body, ByteString previous) {
   private static final int TYPE_FIELD = 1;
   private static final int PAIR_FIELD = 2;
@@ -28,7 +28,7 @@ public record WatchEvent(ByteString key, Change.Kind kind, ByteString body, Byte
   /// `WatchResponse.events` is field 11.
   private static final int ELEMENT_TAG_BYTES = 1;
 
-  /// Heap of the objects around the bytes.
+  /// The heap overhead per event.
   private static final long OVERHEAD_BYTES = 160;
 
   private static final int KEY_FIELD = 1;
@@ -43,18 +43,18 @@ public record WatchEvent(ByteString key, Change.Kind kind, ByteString body, Byte
     return new WatchEvent(key, change.kind(), body(change), previous(change.previous()));
   }
 
-  /// The encoded size, including the previous pair if the watcher wants it.
+  /// Returns the encoded size, optionally including the previous key-value.
   public int size(boolean withPrevious) {
     return body.size() + (withPrevious ? previous.size() : 0);
   }
 
-  /// The size of the event as an element of a response.
+  /// Returns the encoded size within a response, including the tag and length prefix.
   public int elementSize(boolean withPrevious) {
     int size = size(withPrevious);
     return ELEMENT_TAG_BYTES + CodedOutputStream.computeUInt32SizeNoTag(size) + size;
   }
 
-  /// The approximate heap that the event takes.
+  /// Returns the approximate heap size.
   long heapBytes() {
     return OVERHEAD_BYTES + key.size() + size(true);
   }

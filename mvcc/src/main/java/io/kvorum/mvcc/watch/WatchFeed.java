@@ -3,12 +3,13 @@ package io.kvorum.mvcc.watch;
 import io.kvorum.mvcc.ChangeSet;
 import java.util.List;
 
-/// What the applier publishes and every event loop reads: the ring, and the newest state.
+/// The state that the applier publishes to the event loops: the ring buffer and the latest
+/// revisions.
 final class WatchFeed {
   private final WatchRing ring;
   private volatile Published newest;
 
-  /// The state of the store that watchers may know.
+  /// The store revisions visible to watchers.
   record Published(long head, long compacted) {}
 
   WatchFeed(WatchLimits.Ring limits, long head, long compacted) {
@@ -16,11 +17,11 @@ final class WatchFeed {
     newest = new Published(head, compacted);
   }
 
-  /// Appends the revisions of one applied batch, and makes them visible. Thread `apply`.
+  /// Appends and publishes the revisions of an applied batch. Must be called on the `apply` thread.
   ///
-  /// The ring must contain consecutive revisions. Revisions that nobody watches are left out, and
-  /// after the store has jumped ahead (by installing a snapshot) the ring starts anew. Watchers
-  /// read missing revisions from history.
+  /// The ring buffer must hold consecutive revisions, so it is reset after a gap, which occurs when
+  /// revisions are skipped for lack of watchers or a snapshot is installed. Watchers read missing
+  /// revisions from history.
   void publish(List<ChangeSet> changes, Published published, Audience audience) {
     switch (audience) {
       case SOMEBODY -> {
@@ -45,8 +46,8 @@ final class WatchFeed {
     SOMEBODY
   }
 
-  /// The newest published state. Its revisions are in the ring, unless they were evicted. Any
-  /// thread.
+  /// Returns the latest published state. Its revisions are in the ring buffer unless evicted.
+  /// Thread-safe.
   Published newest() {
     return newest;
   }

@@ -8,21 +8,22 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
 
-/// All watches of a member.
+/// Manages all watches on a member.
 ///
-/// The thread `apply` publishes revisions. This costs one append, and one wake-up per event loop
-/// that has streams, however many watchers there are. Event loops open streams and own them.
+/// The `apply` thread publishes revisions, at the cost of one append plus one wakeup per event loop
+/// with open streams, regardless of the number of watchers. Streams are opened on, and confined to,
+/// their event loops.
 public final class WatchHub implements AutoCloseable {
   private final WatchFeed feed;
   private final HistoryReads history;
   private final WatchLimits limits;
   private final WatchCounts counts = new WatchCounts();
-  // One per event loop of the client port, added on first use.
+  // One per client event loop, created on first use.
   private final CopyOnWriteArrayList<WatchLoop> loops = new CopyOnWriteArrayList<>();
 
-  /// Serves watches of `store`, beginning with its current state.
+  /// Creates a hub for `store`, starting from its current state.
   ///
-  /// @param catchUp runs reads of history; a failing store reaches its uncaught-exception handler
+  /// @param catchUp runs history reads; store failures propagate to its uncaught exception handler
   public WatchHub(MvccStore store, WatchLimits limits, Executor catchUp, LongSupplier nanoClock) {
     this(new StoreHistory(store), store.compactedRevision(), limits, catchUp, nanoClock);
   }
@@ -34,10 +35,10 @@ public final class WatchHub implements AutoCloseable {
     this.limits = limits;
   }
 
-  /// Publishes an applied batch. This must happen after its revisions are readable in the store,
-  /// and before its requests are answered. Thread `apply`.
+  /// Publishes an applied batch. Must be called on the `apply` thread, after the revisions are
+  /// readable in the store and before responding to the batch's requests.
   ///
-  /// @param changes in revision order; watchers read missing revisions from the store
+  /// @param changes in revision order; watchers read any missing revisions from the store
   public void publish(List<ChangeSet> changes, long head, long compacted) {
     Audience audience = isWatched() ? Audience.SOMEBODY : Audience.NOBODY;
     feed.publish(changes, new WatchFeed.Published(head, compacted), audience);
@@ -57,8 +58,7 @@ public final class WatchHub implements AutoCloseable {
     return false;
   }
 
-  /// Opens a client's stream. Must be called on the event loop `loop`, which owns the stream from
-  /// then on.
+  /// Opens a watch stream. Must be called on `loop`, to which the stream is then confined.
   public WatchStream open(WatchSink sink, Executor loop) {
     return loopOf(loop).open(sink, counts);
   }
@@ -69,8 +69,7 @@ public final class WatchHub implements AutoCloseable {
         return loop;
       }
     }
-    // Only the event loop itself looks for its own executor, so nobody else adds it at the same
-    // time.
+    // No race: each event loop only registers its own executor.
     WatchLoop loop = new WatchLoop(executor, feed, history, limits);
     loops.add(loop);
     return loop;
@@ -80,12 +79,12 @@ public final class WatchHub implements AutoCloseable {
     return counts;
   }
 
-  /// Heap of the published revisions.
+  /// Returns the heap size of the ring buffer.
   public long ringBytes() {
     return feed.ring().bytes();
   }
 
-  /// Heap of matched events that their streams do not accept, as each event loop has last seen it.
+  /// Returns the heap size of matched but unsent events, as last observed by each event loop.
   long heldBytes() {
     long held = 0;
     for (WatchLoop loop : loops) {
@@ -94,7 +93,7 @@ public final class WatchHub implements AutoCloseable {
     return held;
   }
 
-  /// Ends the reading of history. Must be called before the store is closed. Streams end with their
+  /// Stops history reads. Must be called before the store is closed. Streams close with their
   /// connections.
   @Override
   public void close() {

@@ -2,18 +2,18 @@ package io.kvorum.mvcc.watch;
 
 import io.kvorum.invariant.Invariant;
 
-/// Limits for what the watch hub keeps, and for what it does at a time.
+/// Memory and work limits for the watch hub.
 ///
-/// @param heldBytes per event loop: matched events that are kept for streams that are not ready;
-///   beyond it, the oldest are dropped and read again later
+/// @param heldBytes the per-event-loop limit on matched events buffered for streams that are not
+///   ready; beyond it, the oldest are dropped and reread later
 public record WatchLimits(Ring ring, Slice slice, Large large, long heldBytes, Turn turn) {
   private static final int MAX_REVISIONS_PER_RESPONSE = 1_000;
   private static final long KIB = 1L << 10;
   private static final long MIB = 1L << 20;
 
-  /// Limits for a member with a small heap. All event loops share 16 MiB. Each one may hold 8 MiB
-  /// of events, read two slices at a time, and keep 4 MiB found in a large revision, of which it
-  /// makes 16 deliveries at a time.
+  /// Defaults suited to a small heap. All event loops share a 16 MiB ring buffer. Each loop can
+  /// buffer 8 MiB of pending events, read two slices concurrently, and, for large revisions, buffer
+  /// 4 MiB per sizing pass and stream to 16 watchers at a time.
   public static final WatchLimits STANDARD =
       new WatchLimits(
           new Ring(16 * MIB, 1 << 15, 4 * MIB),
@@ -23,14 +23,14 @@ public record WatchLimits(Ring ring, Slice slice, Large large, long heldBytes, T
           new Turn(256, 16));
 
   public WatchLimits {
-    Invariant.check(heldBytes > 0, "the limit for held events cannot be %d bytes", heldBytes);
+    Invariant.check(heldBytes > 0, "invalid pending event limit: %d bytes", heldBytes);
   }
 
-  /// The newest revisions, which all watchers share. A watcher that is further behind reads the
+  /// Limits for the shared ring buffer of recent revisions. Watchers further behind read from the
   /// store.
   ///
-  /// @param revisions most revisions kept; a power of two
-  /// @param blockBytes largest revision kept; a larger one is always read from the store
+  /// @param revisions the maximum number of revisions; a power of two
+  /// @param blockBytes the maximum revision size; larger revisions are always read from the store
   public record Ring(long bytes, int revisions, long blockBytes) {
     public Ring {
       Invariant.check(
@@ -45,8 +45,8 @@ public record WatchLimits(Ring ring, Slice slice, Large large, long heldBytes, T
     }
   }
 
-  /// How much a late watcher reads at a time. It gets whole revisions, so one of them may exceed
-  /// both limits.
+  /// Limits for one catch-up read. Revisions are never split, so a single revision can exceed both
+  /// limits.
   ///
   /// @param events at most 1,000, so that no response contains more than 1,000 revisions (etcd API:
   ///   Watch)
@@ -60,31 +60,30 @@ public record WatchLimits(Ring ring, Slice slice, Large large, long heldBytes, T
     }
   }
 
-  /// Limits per event loop for revisions that are too large for memory ([LargeRevisions]).
+  /// Per-event-loop limits for revisions that are too large to buffer ([LargeRevisions]).
   ///
-  /// @param foundBytes events that one pass finds for watchers that get few of them
-  /// @param pieceBytes events in memory for one watcher that gets more than that
-  /// @param deliveries watchers that get such pieces at the same time; the others wait for their
-  ///   turn
+  /// @param foundBytes the total size of the events that one sizing pass can buffer
+  /// @param pieceBytes the per-watcher buffer size, above which events are streamed in chunks
+  /// @param deliveries the maximum number of watchers streamed to concurrently; others are queued
   public record Large(long foundBytes, long pieceBytes, int deliveries) {
     public Large {
       Invariant.check(
           pieceBytes > 0 && pieceBytes <= foundBytes,
-          "pieces of %d bytes do not fit a limit of %d bytes",
+          "chunk size of %d bytes is invalid for a limit of %d bytes",
           pieceBytes,
           foundBytes);
-      Invariant.check(deliveries > 0, "the limit cannot be %d deliveries", deliveries);
+      Invariant.check(deliveries > 0, "invalid delivery limit: %d", deliveries);
     }
   }
 
-  /// How much an event loop does for watchers before its other work has a turn.
+  /// Limits the watch work per event loop run, so that other tasks are not starved.
   ///
-  /// @param blocks revisions that synced watchers get
-  /// @param steps slices that late watchers get
+  /// @param blocks the maximum number of revisions sent to synced watchers
+  /// @param steps the maximum number of slices sent to unsynced watchers
   public record Turn(int blocks, int steps) {
     public Turn {
       Invariant.check(
-          blocks > 0 && steps > 0, "a turn cannot have %d blocks and %d steps", blocks, steps);
+          blocks > 0 && steps > 0, "invalid run budget: %d blocks, %d steps", blocks, steps);
     }
   }
 }

@@ -9,13 +9,11 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/// The watch streams of one event loop. Each turn first sends the revisions that were published
-/// since the last turn to the synced streams, and then takes some steps for streams that are
-/// behind.
+/// Drives the watch streams of one event loop. Each run sends newly published revisions to the
+/// synced streams, then performs catch-up steps for the unsynced ones.
 ///
-/// Owned by the event loop, except [#wake], [#isWatched] and [#executor]. If a sink makes a call
-/// while it is being served, the call is executed afterwards, so that state never changes during an
-/// iteration.
+/// Confined to the event loop, except for [#wake], [#isWatched] and [#executor]. Reentrant calls
+/// from a sink are queued and run afterward, so state never changes during iteration.
 final class WatchLoop {
   private final Executor executor;
   private final WatchFeed feed;
@@ -29,7 +27,7 @@ final class WatchLoop {
   private final ArrayDeque<Runnable> entered = new ArrayDeque<>();
   private boolean inside;
 
-  // Any thread.
+  // Accessed from any thread.
   private final AtomicBoolean turnDue = new AtomicBoolean();
   private final AtomicInteger openStreams = new AtomicInteger();
 
@@ -46,26 +44,26 @@ final class WatchLoop {
     return executor;
   }
 
-  /// Whether the loop has streams. Any thread.
+  /// Returns whether the loop has open streams. Thread-safe.
   boolean isWatched() {
     return openStreams.get() > 0;
   }
 
-  /// Asks for a turn. Several calls before the turn lead to one turn. Any thread.
+  /// Schedules a run. Pending wakeups are coalesced. Thread-safe.
   void wake() {
     if (turnDue.compareAndSet(false, true)) {
       try {
         executor.execute(this::turn);
       } catch (RejectedExecutionException e) {
-        // The event loop has ended, and its streams with it.
+        // The event loop has shut down, along with its streams.
       }
     }
   }
 
   WatchStream open(WatchSink sink, WatchCounts counts) {
     owner.check();
-    // Counted before the head is read. If a revision is published after that, the applier sees that
-    // this loop has streams, and wakes it.
+    // Increment before reading the current revision, so that the applier sees the stream and wakes
+    // this loop for any revision published afterward.
     if (openStreams.getAndIncrement() == 0) {
       synced.skipTo(newest().head() + 1);
     }
@@ -83,7 +81,7 @@ final class WatchLoop {
     return new Cohorts(stream, synced, catchUp, limits.slice().events());
   }
 
-  /// Executes an action of `stream`, unless the stream is closed by then.
+  /// Executes an action for `stream`, unless the stream has been closed by then.
   void enter(WatchStream stream, Runnable action) {
     enter(
         () -> {
@@ -112,7 +110,7 @@ final class WatchLoop {
     }
   }
 
-  /// Passes the result of a read to the event loop.
+  /// Dispatches a read result to the event loop.
   private void resume(Runnable result) {
     executor.execute(() -> enter(result));
   }
@@ -126,7 +124,7 @@ final class WatchLoop {
         });
   }
 
-  /// Sends published revisions to the synced streams, up to the limit of a turn.
+  /// Sends published revisions to the synced streams, up to the per-run budget.
   void serveSynced() {
     long head = newest().head();
     for (int served = 0; synced.position() <= head; served++) {
@@ -149,7 +147,7 @@ final class WatchLoop {
     }
   }
 
-  /// The ring has evicted a revision before this loop got to it, or contains only its mark.
+  /// Called when the next revision has been evicted from the ring buffer or is only a placeholder.
   private void fallBehind(long next) {
     long position = synced.position();
     synced.skipTo(next);
@@ -167,12 +165,12 @@ final class WatchLoop {
     return history.head();
   }
 
-  /// Everything up to this revision was sent to the synced streams.
+  /// Returns the last revision sent to the synced streams.
   long syncedRevision() {
     return synced.position() - 1;
   }
 
-  /// Heap of the events that are kept for streams that are not ready.
+  /// Returns the heap size of the events buffered for streams that are not ready.
   long heldBytes() {
     return catchUp.heldBytes();
   }

@@ -3,15 +3,15 @@ package io.kvorum.mvcc.watch;
 import java.util.List;
 import java.util.OptionalLong;
 
-/// What a watch stream sends to its client, in order.
+/// A message from a watch stream to its client. Messages are delivered in order.
 public sealed interface WatchMessage {
 
-  /// A watcher exists from now on. If it was created with `Now`, it starts after `revision`.
+  /// A watcher was created. If no start revision was given, it starts after `revision`.
   record Created(long watchId, long revision) implements WatchMessage {}
 
-  /// No watcher was created.
+  /// A create request was rejected.
   record Refused(Reason reason, long revision) implements WatchMessage {
-    /// The reason, in the order of the checks.
+    /// Rejection reasons, in the order they are checked.
     public enum Reason {
       NEGATIVE_START,
       EMPTY_RANGE,
@@ -19,37 +19,39 @@ public sealed interface WatchMessage {
     }
   }
 
-  /// The owner of the stream has refused to create a watcher, or has ended one.
+  /// The stream's owner denied a create request or canceled an existing watcher.
   ///
-  /// @param watchId the watcher that has ended; empty if none was created
+  /// @param watchId the canceled watcher; empty if none was created
   record Denied(OptionalLong watchId, String reason, long revision) implements WatchMessage {}
 
-  /// Some events of a watcher. They include all its events of each revision that they contain.
+  /// A batch of events for one watcher. A revision is never split across batches.
   ///
-  /// @param revision for the header of the response: at least the revision of the last event
+  /// @param revision the response header revision, at least that of the last event
   record Events(Delivered to, long revision, List<WatchEvent> events) implements WatchMessage {}
 
-  /// All events of a watcher at one revision, which the sink reads while it sends them. Until it
-  /// has closed them, the sink is not ready and holds other messages back.
+  /// A watcher's events at one revision, which the sink reads in chunks as it sends them. Until it
+  /// closes the reader, the sink is not ready and queues other messages.
   ///
-  /// @param revision for the header of the response
+  /// @param revision the response header revision
   record ManyEvents(Delivered to, long revision, LargeEvents events) implements WatchMessage {}
 
-  /// The watcher that gets the events, and how it wants them.
+  /// The target watcher and its delivery options.
   ///
-  /// @param withPrevious whether each event includes its previous pair
-  /// @param fragments whether a large response may be split
+  /// @param withPrevious whether events include the previous key-value
+  /// @param fragments whether a large response can be fragmented
   record Delivered(long watchId, boolean withPrevious, boolean fragments) {}
 
-  /// All events of the watcher up to and including `revision` were sent before this.
+  /// A progress notification: all of the watcher's events through `revision` have been sent.
   record Progress(long watchId, long revision) implements WatchMessage {}
 
-  /// All events of all watchers of the stream up to and including `revision` were sent before this.
+  /// A stream-wide progress notification: all events through `revision` have been sent to all
+  /// watchers.
   record StreamProgress(long revision) implements WatchMessage {}
 
-  /// The watcher's next revision is compacted. Its id stays in use until the client cancels it.
+  /// The watcher's next revision has been compacted. Its ID stays in use until the client cancels
+  /// it.
   record Compacted(long watchId, long compactRevision) implements WatchMessage {}
 
-  /// The watcher has ended because its client asked for it.
+  /// The watcher was canceled at the client's request.
   record Cancelled(long watchId, long revision) implements WatchMessage {}
 }

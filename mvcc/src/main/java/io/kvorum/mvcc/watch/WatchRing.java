@@ -6,23 +6,22 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import org.jspecify.annotations.Nullable;
 
-/// The newest published revisions. Their bytes and their number are limited, and the oldest are
-/// evicted.
+/// A ring buffer of recently published revisions, bounded by size and count. The oldest are evicted
+/// first.
 ///
-/// Only the thread `apply` writes, and any thread reads without a lock. The slot of a revision
-/// contains its block, or it does not; a reader that does not find it reads history. The writer
-/// never waits.
+/// The `apply` thread is the only writer and never blocks; reads are lock-free from any thread. On
+/// a miss, readers fall back to history.
 final class WatchRing {
   private final AtomicReferenceArray<@Nullable RevisionBlock> slots;
   private final long maxBytes;
   private final long maxBlockBytes;
 
-  // Written by `apply`. The ring contains the revisions of [first, next).
+  // Written by the `apply` thread. The buffer holds revisions [first, next).
   private long first;
   private long next;
   private volatile long bytes;
 
-  /// A ring whose first revision will be `next`.
+  /// Creates an empty buffer that starts at revision `next`.
   WatchRing(WatchLimits.Ring limits, long next) {
     slots = new AtomicReferenceArray<>(limits.revisions());
     maxBytes = limits.bytes();
@@ -31,7 +30,7 @@ final class WatchRing {
     this.next = next;
   }
 
-  /// Appends the block of the next revision, or only its mark if the block is too large.
+  /// Appends the next revision's block, or a placeholder if the block is too large.
   void append(RevisionBlock published) {
     RevisionBlock block =
         published.bytes() > maxBlockBytes
@@ -51,8 +50,8 @@ final class WatchRing {
     bytes = kept;
   }
 
-  /// Empties the ring. The next revision to be appended is `revision`. This is needed after
-  /// revisions that nobody watched, and after the store has jumped ahead by installing a snapshot.
+  /// Clears the buffer and restarts it at `revision`. Required after revisions were skipped for
+  /// lack of watchers, and after a snapshot is installed.
   void restartAt(long revision) {
     Invariant.check(revision >= next, "the ring at %d cannot restart at %d", next, revision);
     while (first < next) {
@@ -67,14 +66,14 @@ final class WatchRing {
     return next;
   }
 
-  /// The block of `revision`, or null if the ring does not contain it. Any thread.
+  /// Returns the block for `revision`, or null on a miss. Thread-safe.
   @Nullable RevisionBlock block(long revision) {
     RevisionBlock block = slots.getAcquire(slotOf(revision));
     return block != null && block.revision() == revision ? block : null;
   }
 
-  /// The blocks of [from, to) up to the first missing one. They end with the first one that reaches
-  /// a limit. The mark of a revision that is too large is returned alone. Any thread.
+  /// Returns the blocks in [from, to), stopping at the first miss or after the block that reaches a
+  /// limit. A placeholder for an oversized revision is always returned alone. Thread-safe.
   List<RevisionBlock> read(long from, long to, WatchLimits.Slice limits) {
     List<RevisionBlock> blocks = new ArrayList<>();
     long events = 0;
@@ -96,7 +95,7 @@ final class WatchRing {
     return blocks;
   }
 
-  /// Heap of the ring. Any thread.
+  /// Returns the heap size of the buffer. Thread-safe.
   long bytes() {
     return bytes;
   }

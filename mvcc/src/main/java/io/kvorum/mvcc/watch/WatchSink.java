@@ -1,20 +1,20 @@
 package io.kvorum.mvcc.watch;
 
-/// Receives the messages of a stream. This is the transport of one client stream, on the stream's
-/// event loop.
+/// The transport for one client stream. All methods are called on the stream's event loop.
 public interface WatchSink {
 
-  /// Whether the transport accepts more without queueing it. When this changes from false to true,
-  /// [WatchStream#ready()] must be called.
+  /// Returns whether the transport can accept more messages without buffering.
+  /// [WatchStream#ready()] must be called whenever this changes from false to true.
   boolean isReady();
 
-  /// Makes room for the next message, whose events have this many bytes. Only a sink that is ready
-  /// is asked. If it returns false, it is not ready until there is room.
+  /// Tries to reserve capacity for the next message, whose events total `eventBytes`. Called only
+  /// while the sink is ready. After returning false, the sink is not ready until capacity is
+  /// available.
   default boolean makeRoom(long eventBytes) {
     return true;
   }
 
-  /// Sends one message. Messages reach the client in the order of these calls. Answers to requests
-  /// are sent even if the sink is not ready, so no requests must be read while it is not.
+  /// Sends a message. Messages reach the client in call order. Responses to requests are sent even
+  /// if the sink is not ready, so it must stop reading requests in that state.
   void send(WatchMessage message);
 }

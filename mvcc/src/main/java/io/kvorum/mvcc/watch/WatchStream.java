@@ -12,11 +12,11 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.Function;
 
-/// One client's watch stream: its watchers, the answers to its requests, and its progress notices
-/// (etcd API: Watch).
+/// A client's watch stream. Manages its watchers, responses and progress notifications (etcd API:
+/// Watch).
 ///
-/// Owned by the event loop for which it was opened; all methods must be called there. Messages are
-/// sent in the order in which they become true, so that nothing can overtake an event.
+/// Confined to the event loop it was opened on. Messages are sent in causal order, so nothing is
+/// reordered ahead of an event.
 public final class WatchStream {
   /// Revision 1 is the empty store and has no events.
   private static final long FIRST_CHANGED_REVISION = 2;
@@ -26,7 +26,7 @@ public final class WatchStream {
   private final WatchLoop loop;
   private final WatchSink sink;
   private final Cohorts cohorts;
-  // In creation order. A watcher that a compaction has ended stays until its client cancels it.
+  // In creation order. A compacted watcher stays here until the client cancels it.
   private final Map<Long, Watcher> watchers = new LinkedHashMap<>();
   private final WatchCounts.Share counted;
   private long rangeBytes;
@@ -41,7 +41,8 @@ public final class WatchStream {
     this.counted = counts.newShare();
   }
 
-  /// Answers a create request with `Created` followed by events, or with `Refused`.
+  /// Handles a create request, responding with [WatchMessage.Created] followed by events, or with
+  /// [WatchMessage.Refused].
   public void create(WatchCreate request) {
     loop.enter(this, () -> decideCreate(request));
   }
@@ -96,8 +97,7 @@ public final class WatchStream {
     };
   }
 
-  /// Ends a watcher. None of its events follows the answer. An id that is not in use gets no
-  /// answer.
+  /// Cancels a watcher. No events follow the response. Unknown IDs are silently ignored.
   public void cancel(long watchId) {
     loop.enter(
         this,
@@ -110,15 +110,15 @@ public final class WatchStream {
         });
   }
 
-  /// Answers a create request with [WatchMessage.Denied].
+  /// Responds to a create request with [WatchMessage.Denied].
   public void deny(String reason) {
     loop.enter(
         this,
         () -> sink.send(new WatchMessage.Denied(OptionalLong.empty(), reason, loop.storeHead())));
   }
 
-  /// Ends the watchers for whose ranges `reason` returns one, with [WatchMessage.Denied]. None of
-  /// their events follows.
+  /// Cancels, with [WatchMessage.Denied], each watcher for whose range `reason` returns a value.
+  /// They receive no further events.
   public void end(Function<KeyRange, Optional<String>> reason) {
     loop.enter(
         this,
@@ -129,7 +129,8 @@ public final class WatchStream {
                         reason.apply(watcher.range()).ifPresent(text -> end(watcher, text))));
   }
 
-  /// Ends one watcher, if it still exists, with [WatchMessage.Denied]. None of its events follows.
+  /// Cancels a watcher, if it still exists, with [WatchMessage.Denied]. It receives no further
+  /// events.
   public void end(long watchId, String reason) {
     loop.enter(
         this,
@@ -152,28 +153,28 @@ public final class WatchStream {
     rangeBytes -= sizeOf(watcher.range());
   }
 
-  /// Estimates the heap that the watchers of this stream take.
+  /// Estimates the heap used by this stream's watchers.
   public long heapBytes() {
     return (long) watchers.size() * WATCHER_BYTES + rangeBytes;
   }
 
-  /// Estimates the heap that one more watcher of this range would take.
+  /// Estimates the heap that an additional watcher on `range` would use.
   public static long heapBytesOf(KeyRange range) {
     return WATCHER_BYTES + sizeOf(range);
   }
 
-  /// The bounds are held by the watcher, and again by the index.
+  /// Counts the bounds twice, since both the watcher and the index hold them.
   private static long sizeOf(KeyRange range) {
     return 2L * (range.start().size() + range.end().map(ByteString::size).orElse(0));
   }
 
-  /// What a watcher watches; empty if there is no such watcher.
+  /// Returns a watcher's key range, or empty if the watcher does not exist.
   public Optional<KeyRange> rangeOf(long watchId) {
     return Optional.ofNullable(watchers.get(watchId)).map(Watcher::range);
   }
 
-  /// Sends the progress of the whole stream, if every watcher has got all its events. Otherwise it
-  /// sends nothing, now or later, and the client has to ask again.
+  /// Sends a stream-wide progress notification if all watchers are synced. Otherwise the request is
+  /// dropped, and the client must retry.
   public void requestProgress() {
     loop.enter(
         this,
@@ -195,9 +196,9 @@ public final class WatchStream {
     return true;
   }
 
-  /// The stream's progress timer has fired. Each watcher gets a notice if it asked for notices, has
-  /// got all its events, and got none since the last tick. A stream that is not ready gets no
-  /// notices.
+  /// Called when the progress timer fires. Notifies each synced watcher that requested progress
+  /// notifications and has received no events since the last tick. Does nothing if the stream is
+  /// not ready.
   public void tick() {
     loop.enter(
         this,
@@ -215,12 +216,12 @@ public final class WatchStream {
         });
   }
 
-  /// The sink accepts messages again.
+  /// Called when the sink becomes ready again.
   public void ready() {
     loop.enter(this, cohorts::ready);
   }
 
-  /// The client is gone. Nothing more is sent.
+  /// Closes the stream after the client disconnects. No further messages are sent.
   public void close() {
     loop.enter(
         this,
@@ -248,12 +249,12 @@ public final class WatchStream {
     return !reserved && sink.isReady();
   }
 
-  /// Whether the sink takes these events now. If so, they must be delivered next.
+  /// Returns whether the sink can accept these events now. If so, they must be delivered next.
   boolean accepts(Delivery delivery) {
     return isReady() && sink.makeRoom(delivery.eventBytes());
   }
 
-  /// Reserves the sink for a delivery that is being opened.
+  /// Reserves the sink while a chunked delivery is being opened.
   void reserve() {
     reserved = true;
   }
@@ -290,7 +291,7 @@ public final class WatchStream {
     sink.send(new WatchMessage.ManyEvents(watcher.delivered(), events.revision(), events));
   }
 
-  /// The watcher's next revision is compacted.
+  /// Called when the watcher's next revision has been compacted.
   void compacted(Watcher watcher, long compacted) {
     cohorts.remove(watcher);
     sink.send(new WatchMessage.Compacted(watcher.id(), compacted));

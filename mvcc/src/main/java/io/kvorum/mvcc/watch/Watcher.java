@@ -9,12 +9,12 @@ import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/// One watcher of a stream: what it watches, and how far it has got.
+/// A watcher's key range, options and progress.
 ///
-/// It has got every matching event below `max(next, position of its cohort)`, and none from there
-/// on. Most watchers advance only with their cohort. `next` is the watcher's own lower bound. It
-/// matters if the watcher starts in the future, has joined a cohort that is further behind, or has
-/// got events ahead of its cohort.
+/// A watcher has received exactly the matching events below the greater of `next` and its group's
+/// position. Most watchers simply advance with their group. `next` is a per-watcher lower bound
+/// that matters when the watcher starts at a future revision, joins a group that is further behind,
+/// or receives events ahead of its group.
 final class Watcher {
   private final WatchStream stream;
   private final WatchMessage.Delivered delivered;
@@ -25,17 +25,17 @@ final class Watcher {
   private long next;
   private boolean toldSinceTick;
 
-  /// The events that the watcher gets at the next, large revision, once they are known to be many.
+  /// The sizing result for the upcoming large revision, if this watcher's events must be streamed.
   private Optional<Survey.Found.Many> many = Optional.empty();
 
-  // Null after the watcher has ended. Each link is null while the watcher is not in that index.
+  // Null once the watcher is canceled. Each link is null while the watcher is not in that index.
   private @Nullable Cohort cohort;
   private WatcherGroup.@Nullable Link cohortLink;
   private WatcherGroup.@Nullable Link syncedLink;
 
-  /// A watcher that wants events from `next` on.
+  /// Creates a watcher that starts at revision `next`.
   ///
-  /// @param progressFrom there is no progress notice below this revision
+  /// @param progressFrom the minimum revision for progress notifications
   Watcher(WatchStream stream, long id, WatchCreate create, long next, long progressFrom) {
     this.stream = stream;
     this.range = create.range();
@@ -63,12 +63,12 @@ final class Watcher {
     return delivered;
   }
 
-  /// Whether this watcher must get `event` of `revision`.
+  /// Returns whether `event` at `revision` should be sent to this watcher.
   boolean wants(WatchEvent event, long revision) {
     return revision >= next && wants(event.kind());
   }
 
-  /// Whether this watcher gets changes of this kind. Any thread.
+  /// Returns whether this event type passes the watcher's filters. Thread-safe.
   boolean wants(Change.Kind kind) {
     return switch (kind) {
       case PUT -> !options.contains(Option.NO_PUTS);
@@ -80,7 +80,7 @@ final class Watcher {
     return next;
   }
 
-  /// The events that the watcher gets at `revision`, if a survey has found that they are many.
+  /// Returns the sizing result for `revision`, if this watcher's events must be streamed.
   Optional<Survey.Found.Many> manyAt(long revision) {
     return many.filter(found -> found.revision() == revision);
   }
@@ -89,12 +89,12 @@ final class Watcher {
     many = Optional.of(found);
   }
 
-  /// From now on, nothing below `revision` is sent.
+  /// Suppresses all events below `revision`.
   void raiseNext(long revision) {
     next = Math.max(next, revision);
   }
 
-  /// The watcher has got its events up to `revision`.
+  /// Records that events through `revision` have been sent.
   void told(long revision) {
     Invariant.check(
         revision >= next, "watcher %d at %d got revision %d again", id(), next, revision);
@@ -102,13 +102,14 @@ final class Watcher {
     toldSinceTick = true;
   }
 
-  /// Whether a progress notice at `revision` agrees with what the client has asked for.
+  /// Returns whether a progress notification at `revision` is consistent with the requested start
+  /// revision.
   boolean allowsProgressAt(long revision) {
     return revision >= progressFrom;
   }
 
-  /// Called when the progress timer fires. Returns whether a notice is due. None is due if the
-  /// watcher got events since the last tick, because these show the progress, too.
+  /// Called when the progress timer fires. Returns whether a progress notification is due, which is
+  /// never the case if events were sent since the last tick.
   boolean tick() {
     boolean due = options.contains(Option.PROGRESS_NOTICES) && !toldSinceTick;
     toldSinceTick = false;
@@ -120,7 +121,7 @@ final class Watcher {
   }
 
   void join(Cohort joined, WatcherGroup.Link link) {
-    Invariant.check(cohort == null, "watcher %d is in a cohort already", id());
+    Invariant.check(cohort == null, "watcher %d is already in a group", id());
     cohort = joined;
     cohortLink = link;
   }
@@ -136,7 +137,7 @@ final class Watcher {
   }
 
   void joinSynced(WatcherGroup.Link link) {
-    Invariant.check(syncedLink == null, "watcher %d is synced already", id());
+    Invariant.check(syncedLink == null, "watcher %d is already synced", id());
     syncedLink = link;
   }
 
@@ -150,6 +151,6 @@ final class Watcher {
   }
 
   private IllegalStateException notThere() {
-    return new IllegalStateException("watcher " + id() + " is not in the index it leaves");
+    return new IllegalStateException("watcher " + id() + " is not in the index");
   }
 }

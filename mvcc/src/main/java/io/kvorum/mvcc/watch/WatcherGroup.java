@@ -5,8 +5,8 @@ import io.kvorum.mvcc.KeyRange;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// The watchers of one key or one range in an index, in the order in which they have joined. They
-/// form a circular list, which a watcher leaves in constant time through its [Link].
+/// The watchers of one key or range in an index, in insertion order. Implemented as a circular
+/// doubly linked list, with constant-time removal through a [Link].
 final class WatcherGroup {
   private final KeyRange range;
   private final Link ends = new Link(this);
@@ -28,17 +28,17 @@ final class WatcherGroup {
     return link;
   }
 
-  /// Passes every watcher to `found`, which must not change the group.
+  /// Passes each watcher to `found`, which must not modify the list.
   void forEach(Consumer<Watcher> found) {
     for (Link link = ends.next; link.watcher != null; link = link.next) {
       found.accept(link.watcher);
     }
   }
 
-  /// The place of one watcher in a group.
+  /// A list node.
   static final class Link {
     private final WatcherGroup group;
-    // Null in the link that connects both ends.
+    // Null for the sentinel node.
     private final @Nullable Watcher watcher;
     private Link previous;
     private Link next;
@@ -64,7 +64,7 @@ final class WatcherGroup {
     }
 
     void remove() {
-      Invariant.check(previous.next == this, "a watcher leaves its group twice");
+      Invariant.check(previous.next == this, "watcher unlinked twice");
       previous.next = next;
       next.previous = previous;
     }

@@ -5,16 +5,16 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.function.Consumer;
 
-/// Finds the watchers of a key. A hash table contains the watchers of single keys, an
-/// [IntervalIndex] those of ranges. Watchers of the same key or range share one entry, so that
-/// 10,000 watchers of one prefix do not slow down a search for other keys.
+/// Indexes watchers by key, using a hash table for single keys and an [IntervalIndex] for ranges.
+/// Watchers of the same key or range share an entry, so 10,000 watchers on one prefix do not slow
+/// down lookups of other keys.
 final class WatcherIndex {
-  // Looked up only, never iterated.
+  // Used only for lookups, never iterated.
   private final Map<ByteString, WatcherGroup> keys = new HashMap<>();
   private final IntervalIndex ranges = new IntervalIndex();
   private int size;
 
-  /// Adds a watcher. The returned link removes it again.
+  /// Adds a watcher and returns the handle for removing it.
   WatcherGroup.Link add(Watcher watcher) {
     size++;
     WatcherGroup group =
@@ -39,7 +39,7 @@ final class WatcherIndex {
     }
   }
 
-  /// Passes every watcher of `key` to `found` once. Their order depends only on earlier calls.
+  /// Passes each watcher of `key` to `found` exactly once, in deterministic order.
   void find(ByteString key, Consumer<Watcher> found) {
     WatcherGroup exact = keys.get(key);
     if (exact != null) {

@@ -44,7 +44,7 @@ class BlockCountsTest {
   void keysComeAndGo_countedInRandomRanges_isExactAtEveryStep() {
     SplittableRandom random = new SplittableRandom(17);
     for (int step = 0; step < 6000; step++) {
-      // The number of keys grows and shrinks in turns, so that blocks and chunks split and merge.
+      // The key count alternately grows and shrinks so that blocks and chunks split and merge.
       boolean grow = random.nextInt(10) < ((step / 1500) % 2 == 0 ? 8 : 2);
       change(key(random), grow);
       checkRange(random, ledger.current());

@@ -14,7 +14,7 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Compares what was written through [BulkRows] with a sorted map, before and after it is complete.
+/// Compares rows written through [BulkRows] with a sorted map, before and after completion.
 class BulkRowsTest {
   private static final List<Family> FAMILIES = List.of(Family.LATEST, Family.DELETED, Family.LEASE);
   private static final int CHANGES = 30_000;
@@ -53,7 +53,7 @@ class BulkRowsTest {
     }
   }
 
-  /// Adds rows in the order of their keys at first, and then in any order.
+  /// Adds rows in key order at first, then in random order.
   private void change(BulkRows rows, int number) {
     Family family = FAMILIES.get(random.nextInt(FAMILIES.size()));
     byte[] key = key(number < KEYS ? number : random.nextInt(KEYS));

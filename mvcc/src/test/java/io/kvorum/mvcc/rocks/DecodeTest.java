@@ -9,8 +9,8 @@ import java.util.HexFormat;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
 
-/// Rows are checked when they are decoded (spec/mvcc.md §2, §12). A row that is cut, extended or
-/// has flags of a newer version fails as damaged, and in no other way.
+/// Tests row validation on decode (spec/mvcc.md §2, §12). Truncated or extended rows and unknown
+/// flags must always be reported as corruption.
 class DecodeTest {
   private static final byte[] KEY = KeyLayout.historyKey(5, 0);
 
@@ -44,8 +44,7 @@ class DecodeTest {
     for (int size = 0; size < entry.length; size++) {
       byte[] cut = Arrays.copyOf(entry, size);
       if (size == entry.length - 1) {
-        // The last byte is the value of the old record. Its length is not stored, but is what is
-        // left.
+        // The last byte is the old record's value, whose length is implicit.
         StoredRecord old = HistoryEntry.parse(key, cut).old();
         assertThat(old).isNotNull();
       } else {

@@ -120,7 +120,7 @@ class StateDbTest {
     }
   }
 
-  /// RocksDB deletes files slowly, so a process may end before it has deleted all of them.
+  /// RocksDB rate-limits file deletion, so a process can exit with deletions pending.
   @Test
   void filesThatWaitedForDeletion_databaseOpened_areDeleted() throws Exception {
     open("db").close();

@@ -10,8 +10,8 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
-/// Tests how long reads of history wait for a busy event loop. The clock advances by a millisecond
-/// whenever a waiting read looks at the head.
+/// Tests how history reads back off for a busy event loop. The clock advances 1 ms each time a
+/// waiting read polls the current revision.
 class HistoryReadsTest {
   private static final int SLICE = 1_000;
 
@@ -69,7 +69,7 @@ class HistoryReadsTest {
     assertThat(loop.runOne()).isTrue();
   }
 
-  /// A history that grows by `writes` revisions whenever its head is read.
+  /// A history that grows by `writes` revisions each time its current revision is read.
   private final class BusyHistory implements History {
     private int writes;
     private long head = 10_000;

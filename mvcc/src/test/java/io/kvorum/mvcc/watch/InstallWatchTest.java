@@ -17,7 +17,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Tests watchers of a store that installs a later state.
+/// Tests watchers across a snapshot install.
 class InstallWatchTest {
   @TempDir private Path directory;
   private final TaskQueue loop = new TaskQueue();
@@ -48,7 +48,7 @@ class InstallWatchTest {
     ahead.close();
   }
 
-  /// Puts the key `k7` at revision 7, for example.
+  /// Puts a key named after the revision, such as `k7` at revision 7.
   private static List<ChangeSet> put(MvccStore store, long revision) {
     ApplyBatch batch = store.newBatch();
     WriteTxn txn = batch.write();

@@ -13,8 +13,8 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/// Tests revisions that are too large to be in memory at once (decision 20). An event of these
-/// tests takes about 200 bytes.
+/// Tests revisions that are too large to fit in memory (decision 20). Each event is about 200
+/// bytes.
 class LargeRevisionWatchTest {
   private static final int KEYS = 1_000;
   private static final int TURNS = 3;

@@ -7,8 +7,8 @@ import java.util.function.Consumer;
 import org.assertj.core.api.Assertions;
 import org.jspecify.annotations.Nullable;
 
-/// A transport that accepts a given number of messages before it is no longer ready. It reads the
-/// events of a large revision to the end, and records them as one message.
+/// A sink that stays ready for a given number of messages. Drains the events of a large revision
+/// and records them as one message.
 final class RecordingSink implements WatchSink {
   static final int UNBOUNDED = Integer.MAX_VALUE;
 
@@ -18,7 +18,7 @@ final class RecordingSink implements WatchSink {
   private Runnable readyAgain = () -> {};
   private int room;
   private int largest;
-  private WatchMessage.@Nullable ManyEvents sending; // while there is one
+  private WatchMessage.@Nullable ManyEvents sending; // null when idle
   private List<WatchEvent> sent = new ArrayList<>();
 
   RecordingSink(int room) {
@@ -29,7 +29,7 @@ final class RecordingSink implements WatchSink {
     observer = next;
   }
 
-  /// Makes this sink call [WatchStream#ready()] after it has sent the events of a large revision.
+  /// Makes this sink call [WatchStream#ready()] after sending a large revision.
   void tell(WatchStream stream) {
     readyAgain = stream::ready;
   }
@@ -39,7 +39,7 @@ final class RecordingSink implements WatchSink {
     return sending == null && room > 0;
   }
 
-  /// Accepts `more` messages from now on. The caller must tell the stream.
+  /// Accepts `more` messages from now on. The caller must notify the stream.
   void room(int more) {
     room = more;
   }
@@ -99,7 +99,7 @@ final class RecordingSink implements WatchSink {
     }
   }
 
-  /// The most events of a large revision that the sink got at a time.
+  /// Returns the size of the largest chunk of a large revision, in events.
   int largestPiece() {
     return largest;
   }

@@ -12,7 +12,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/// A store that keeps every revision in a list. It is the naive model of what watchers must see.
+/// A reference history that keeps every revision in a list.
 final class SimulatedHistory implements History {
   private final List<ChangeSet> revisions = new ArrayList<>();
   private final Map<String, KeyValue> live = new TreeMap<>();
@@ -26,8 +26,7 @@ final class SimulatedHistory implements History {
     this(Integer.MAX_VALUE);
   }
 
-  /// Creates a history in which a revision of more than `mostChanges` is too large to be read at
-  /// once.
+  /// Creates a history that treats revisions with more than `mostChanges` changes as large.
   SimulatedHistory(int mostChanges) {
     this.mostChanges = mostChanges;
   }

@@ -7,7 +7,7 @@ import io.kvorum.mvcc.watch.SimulatedHistory.Op;
 import java.util.List;
 import java.util.Set;
 
-/// A hub with one event loop and one worker. The test runs the tasks of both.
+/// A hub with one event loop and one worker, both driven by the test.
 final class SingleLoop {
   final SimulatedHistory history;
   final TaskQueue loop = new TaskQueue();
@@ -18,7 +18,7 @@ final class SingleLoop {
     this(limits, Integer.MAX_VALUE);
   }
 
-  /// @param mostChanges the largest revision that can be read at once
+  /// @param mostChanges the maximum number of changes in a revision that is read in one slice
   SingleLoop(WatchLimits limits, int mostChanges) {
     history = new SimulatedHistory(mostChanges);
     hub = new WatchHub(history, -1, limits, workers, () -> 0);

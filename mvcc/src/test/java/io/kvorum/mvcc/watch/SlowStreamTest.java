@@ -14,8 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/// Tests streams whose client does not read its events (spec/api.md §3.3 "slow consumer",
-/// spec/api.md §8 case 33).
+/// Tests slow consumers (spec/api.md §3.3 "slow consumer", spec/api.md §8 case 33).
 class SlowStreamTest {
   private static final WatchLimits SMALL_RING =
       new WatchLimits(

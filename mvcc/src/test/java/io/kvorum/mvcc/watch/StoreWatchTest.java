@@ -22,8 +22,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Tests the hub over the real store. Late watchers must get the same events from history as live
-/// ones.
+/// Tests the hub against the real store. Unsynced watchers must get the same events as synced ones.
 class StoreWatchTest {
   private static final WatchCreate.Option PREVIOUS = WatchCreate.Option.PREVIOUS_PAIR;
 

@@ -3,7 +3,7 @@ package io.kvorum.mvcc.watch;
 import java.util.ArrayDeque;
 import java.util.concurrent.Executor;
 
-/// An executor that runs its tasks when the test calls it, on the test's thread.
+/// An executor that runs tasks on demand, on the test thread.
 final class TaskQueue implements Executor {
   private final ArrayDeque<Runnable> tasks = new ArrayDeque<>();
 
@@ -26,7 +26,7 @@ final class TaskQueue implements Executor {
     return true;
   }
 
-  /// Runs tasks, also those that they add, until all queues are empty.
+  /// Runs tasks, including newly submitted ones, until all queues are empty.
   static void runAll(TaskQueue... queues) {
     boolean ran = true;
     while (ran) {

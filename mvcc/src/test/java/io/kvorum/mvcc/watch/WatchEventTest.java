@@ -9,7 +9,7 @@ import java.util.HexFormat;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/// Compares the bytes of `mvccpb.Event` (`kv.proto`).
+/// Checks the encoding of `mvccpb.Event` (`kv.proto`).
 class WatchEventTest {
   private static final ByteString KEY = ByteString.copyFromUtf8("k");
 

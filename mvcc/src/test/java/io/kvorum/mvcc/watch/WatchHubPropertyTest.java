@@ -29,7 +29,7 @@ class WatchHubPropertyTest {
       reads += simulation.historyReads();
     }
 
-    // The simulation proves little unless all of this happens often.
+    // Guards against a vacuous run: each of these must occur often.
     assertThat(events).isGreaterThan(20 * SEEDS);
     assertThat(compacted).isGreaterThan(SEEDS);
     assertThat(progress).isGreaterThan(SEEDS);

@@ -17,8 +17,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
-/// Tests the hub with real threads: an applier that never waits, two event loops and two workers.
-/// The ring is so small that it overwrites revisions before all readers have seen them.
+/// Tests the hub with real threads: a non-blocking applier, two event loops and two workers. The
+/// ring is small enough to overwrite revisions before all readers have seen them.
 class WatchHubThreadsTest {
   private static final int REVISIONS = 20_000;
   private static final int STREAMS = 10;
@@ -31,7 +31,7 @@ class WatchHubThreadsTest {
           1 << 20,
           new WatchLimits.Turn(16, 4));
 
-  /// A history whose revisions all exist from the start. Only the head moves.
+  /// A precomputed history in which only the current revision advances.
   private record Recorded(List<ChangeSet> revisions, AtomicLong newest) implements History {
     static Recorded of(int count) {
       List<ChangeSet> revisions = new ArrayList<>();
@@ -61,8 +61,7 @@ class WatchHubThreadsTest {
     }
   }
 
-  /// A transport that is full after a few messages, and accepts more in a later task of its event
-  /// loop.
+  /// A sink that fills up after a few messages and drains in a later event loop task.
   private static final class SlowSink implements WatchSink {
     private static final int ROOM = 7;
 

@@ -18,9 +18,9 @@ import java.util.SplittableRandom;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// Runs a hub with event loops, workers and clients on one thread. One seed decides about writes,
-/// compactions, creates, cancels, progress requests, slow clients and the order of tasks. A
-/// [WatcherModel] checks every message when it arrives.
+/// Runs a hub with its event loops, workers and clients on one thread. The seed determines writes,
+/// compactions, creates, cancels, progress requests, slow clients and task order. A [WatcherModel]
+/// checks every message on arrival.
 final class WatchSimulation {
   private static final int LOOPS = 2;
   private static final int MAX_STREAMS = 6;
@@ -104,7 +104,7 @@ final class WatchSimulation {
   }
 
   private void publish() {
-    // Sometimes the hub only gets the new head, as after the installation of a snapshot.
+    // Sometimes publish only the new revision, as after a snapshot install.
     List<ChangeSet> handedOver = random.nextInt(20) == 0 ? List.of() : unpublished;
     hub.publish(handedOver, history.head(), history.compactedRevision());
     unpublished.clear();
@@ -138,8 +138,7 @@ final class WatchSimulation {
     return String.valueOf((char) ('a' + random.nextInt(6)));
   }
 
-  /// Runs all tasks, then checks that every watcher got all its events, and that nothing is open
-  /// any more.
+  /// Runs all tasks, then checks that every watcher got all its events and nothing is left open.
   private void settle() {
     publish();
     for (Client client : clients) {

@@ -27,7 +27,7 @@ import java.util.OptionalLong;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/// Tests the rules of one stream (spec/api.md §3.3; case numbers of spec/api.md §8).
+/// Tests the behavior of a single stream (spec/api.md §3.3). Case numbers refer to spec/api.md §8.
 class WatchStreamTest {
   private final SingleLoop member = SingleLoop.standard();
   private final RecordingSink sink = new RecordingSink(RecordingSink.UNBOUNDED);
@@ -219,7 +219,7 @@ class WatchStreamTest {
     assertThat(settled()).containsExactly(new Created(0, 1), new Cancelled(0, 2));
   }
 
-  // Case 35: the watcher gets everything after what was readable when it was created.
+  // Case 35: the watcher gets everything after the revision that was readable at its creation.
   @Test
   void writeReadableButNotPublished_watchFromNow_startsAfterIt() {
     member.history.write(List.of(Op.put("a", "1")));
@@ -352,7 +352,7 @@ class WatchStreamTest {
     assertThat(sink.take()).containsExactly(new Cancelled(1, 3), new StreamProgress(3));
   }
 
-  // The stream sends published events before the progress that covers them.
+  // Published events are sent before the progress notification that covers them.
   @Test
   void publishedButNotMatched_progressRequested_sendsTheEventsFirst() {
     stream.create(fromNow("a"));
@@ -398,7 +398,7 @@ class WatchStreamTest {
     assertThat(sink.take()).isEmpty();
   }
 
-  // spec/mvcc.md §6: an event has the previous pair, unless it creates the key.
+  // spec/mvcc.md §6: an event carries the previous key-value unless it creates the key.
   @Test
   void createUpdateDelete_watched_carryThePreviousPair() {
     stream.create(fromNow("a", Option.PREVIOUS_PAIR));

@@ -6,7 +6,7 @@ import io.kvorum.mvcc.Change;
 import io.kvorum.mvcc.watch.WatchCreate.Option;
 import java.util.List;
 
-/// Computes from the full list of revisions what one watcher may get.
+/// Computes the messages that a watcher is allowed to receive from the full list of revisions.
 final class WatcherModel {
   private final SimulatedHistory history;
   private final WatchCreate create;
@@ -44,16 +44,15 @@ final class WatcherModel {
         .isEqualTo(create.options().contains(Option.PREVIOUS_PAIR));
   }
 
-  /// Checks that the watcher got everything up to `revision`, and that progress never goes back.
+  /// Checks that the watcher got everything up to `revision` and that progress is monotonic.
   void progressed(long revision) {
-    assertThat(nextExpected()).as("told before progress").isGreaterThan(revision);
+    assertThat(nextExpected()).as("events delivered before progress").isGreaterThan(revision);
     assertThat(revision).isGreaterThanOrEqualTo(lastProgress);
     assertThat(allowsProgressAt(revision)).isTrue();
     lastProgress = revision;
   }
 
-  /// No progress may be reported below the revision at which the watcher was created or wants to
-  /// start.
+  /// Progress must not be reported below the watcher's creation or start revision.
   boolean allowsProgressAt(long revision) {
     return switch (create.start()) {
       case WatchCreate.Start.Now() -> revision >= start - 1;

@@ -6,11 +6,11 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 
-/// The segment that is being written: where its next frame goes, and which frames are synced.
+/// The segment currently being appended to. Tracks the write position and which frames are synced.
 ///
-/// Owned by the thread `log`. Frames collect in the buffer until [#write], and are durable only
-/// after [#force]. After a failure the state of the segment is unknown, and the log never uses it
-/// again (raft-W8).
+/// Confined to the `log` thread. Frames are buffered until [#write] and are durable only after
+/// [#force]. After a failure the segment's state is unknown and the log never uses it again
+/// (raft-W8).
 final class ActiveSegment implements Closeable {
   private final LogFile file;
   private final SegmentHeader header;
@@ -33,12 +33,12 @@ final class ActiveSegment implements Closeable {
     this.syncedSequence = end.sequence() - 1;
   }
 
-  /// Starts a new segment in a blank, synced file that does not have its final name yet.
+  /// Starts a new segment in a zero-filled, synced file that still has a temporary name.
   static ActiveSegment begin(LogFile blank, SegmentHeader header, FrameBuffer buffer) {
     return new ActiveSegment(blank, header, buffer, LogScan.Position.startOf(header));
   }
 
-  /// Continues a segment whose frames up to `end` are all synced.
+  /// Resumes a segment whose frames are synced up to `end`.
   static ActiveSegment resume(
       LogFile file, SegmentHeader header, FrameBuffer buffer, LogScan.Position end) {
     return new ActiveSegment(file, header, buffer, end);
@@ -48,7 +48,7 @@ final class ActiveSegment implements Closeable {
     return header;
   }
 
-  /// The place of the next frame.
+  /// The position of the next frame.
   LogScan.Position end() {
     return new LogScan.Position(writtenBytes + buffer.bytes(), nextSequence, chain);
   }
@@ -57,14 +57,14 @@ final class ActiveSegment implements Closeable {
     return writtenBytes + buffer.bytes() + frameBytes <= header.capacity();
   }
 
-  /// Starts a frame of exactly `payloadBytes`, for which there must be room.
+  /// Starts a frame with exactly `payloadBytes` of payload, which must fit in the segment.
   ByteBuffer startFrame(int payloadBytes) {
     Invariant.check(
         hasRoomFor(FrameLayout.frameBytes(payloadBytes)), "no room for %d bytes", payloadBytes);
     return buffer.startFrame(payloadBytes);
   }
 
-  /// Completes the frame that was started last, and returns its place.
+  /// Completes the current frame and returns its location.
   EntryIndex.FrameAt finishFrame() {
     long offset = writtenBytes + buffer.frameStart();
     chain = buffer.finishFrame(new FramePlace(salt, offset, nextSequence, syncedSequence, chain));
@@ -72,12 +72,12 @@ final class ActiveSegment implements Closeable {
     return new EntryIndex.FrameAt(header.number(), Math.toIntExact(offset));
   }
 
-  /// Whether there are frames that are not synced.
+  /// Whether any frames are unsynced.
   boolean isUnsynced() {
     return syncedSequence < nextSequence - 1;
   }
 
-  /// Writes the finished frames to the file, without syncing it. Returns how many bytes they were.
+  /// Writes the completed frames to the file without syncing. Returns the number of bytes written.
   int write() throws IOException {
     if (buffer.isEmpty()) {
       return 0;
@@ -97,18 +97,18 @@ final class ActiveSegment implements Closeable {
     syncedSequence = nextSequence - 1;
   }
 
-  /// Completes a new segment: writes its header, syncs the file, and only then gives it its final
-  /// name, durably.
+  /// Publishes a new segment: writes the header, syncs the file, and only then durably renames it
+  /// to its final name.
   void publish(LogFiles files, String temporaryName) throws IOException {
     write();
     Invariant.check(
         header.syncedSequence() == nextSequence - 1,
-        "segment %d announces frames up to %d, but has %d",
+        "header of segment %d covers frames up to %d, but the last frame is %d",
         header.number(),
         header.syncedSequence(),
         nextSequence - 1);
     file.writeFully(header.encode(), 0);
-    file.forceData(); // the size became durable when the file was filled with zeros
+    file.forceData(); // the size was synced during preallocation
     files.rename(temporaryName, SegmentName.of(header.number()));
     files.forceDirectory();
     syncedSequence = nextSequence - 1;

@@ -5,10 +5,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 
-/// Work on files that the thread `log` need not wait for. Steps run one after the other, and none
-/// runs after a failure (raft-W8).
+/// Runs file operations in the background so that the `log` thread does not block on them. Tasks
+/// run sequentially, and none runs after a failure (raft-W8).
 ///
-/// Owned by the thread `log`; the steps themselves run elsewhere.
+/// Confined to the `log` thread; the tasks themselves run on the executor.
 final class BackgroundSteps {
   private final Executor executor;
   private CompletableFuture<Void> last = CompletableFuture.completedFuture(null);
@@ -18,34 +18,34 @@ final class BackgroundSteps {
     this.executor = executor;
   }
 
-  /// One piece of work.
+  /// A background file operation.
   @FunctionalInterface
   interface Step {
     void run() throws IOException;
   }
 
-  /// Adds a step, which runs after all earlier ones. Returns at once.
+  /// Queues a task to run after all earlier ones. Does not block.
   void add(Step step) {
     last = last.thenRunAsync(() -> runUnchecked(step), executor);
   }
 
-  /// Throws if a step has failed.
+  /// Throws if a task has failed.
   void checkHealthy() throws IOException {
     if (last.isCompletedExceptionally()) {
       await();
     }
   }
 
-  /// Waits until all steps are done. Throws if one has failed.
+  /// Waits for all tasks to complete. Throws if one has failed.
   void await() throws IOException {
     try {
       last.join();
     } catch (CompletionException e) {
-      throw new IOException("work on the log's files has failed in the background", e.getCause());
+      throw new IOException("background log file operation failed", e.getCause());
     }
   }
 
-  /// Waits for the running step, whether it succeeds or fails. No other step begins.
+  /// Waits for the running task, ignoring its outcome, and skips the rest.
   void close() {
     isClosed = true;
     last.exceptionally(failure -> null).join();

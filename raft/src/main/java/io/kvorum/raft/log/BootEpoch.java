@@ -4,11 +4,12 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.UUID;
 
-/// How often this log was opened, in a file of its own (raft-RC7). Decision 4 shows the layout.
+/// A persistent counter of how many times the log has been opened, stored in a separate file
+/// (raft-RC7). See decision 4 for the layout.
 ///
-/// The epoch distinguishes the proposals of different boots, and lets peers notice a member that
-/// runs on an old copy of its disk (raft-M12). It must therefore be durable before the member sends
-/// anything.
+/// The epoch distinguishes proposals from different boots and lets peers detect a member running on
+/// a stale copy of its disk (raft-M12). It must therefore be durable before the member sends any
+/// message.
 final class BootEpoch {
   private static final long MAGIC = 0x4b5645504f434831L; // KVEPOCH1
   private static final int BYTES = 40;
@@ -22,12 +23,12 @@ final class BootEpoch {
     this.logId = logId;
   }
 
-  /// Starts to count at 0, which no boot has.
+  /// Initializes the counter to 0, which is never a valid epoch.
   void create() throws IOException {
     write(0);
   }
 
-  /// Counts this boot, durably, and returns its epoch. The first one is 1.
+  /// Durably increments the counter and returns the new epoch, starting at 1.
   long advance() throws IOException {
     long next = read() + 1;
     write(next);
@@ -41,19 +42,20 @@ final class BootEpoch {
     ByteBuffer bytes = ByteBuffer.allocate(BYTES);
     try (LogFile file = files.openToRead(SegmentName.EPOCH)) {
       if (file.size() != BYTES) {
-        throw UnusableLogException.corrupt(SegmentName.EPOCH, "it has " + file.size() + " bytes");
+        throw UnusableLogException.corrupt(
+            SegmentName.EPOCH, "unexpected size of " + file.size() + " bytes");
       }
       file.readFully(bytes, 0);
     }
     bytes.flip();
     if (bytes.getInt(CHECKED_BYTES) != Checksum.of(bytes.slice(0, CHECKED_BYTES))
         || bytes.getLong() != MAGIC) {
-      throw UnusableLogException.corrupt(SegmentName.EPOCH, "its checksum does not match");
+      throw UnusableLogException.corrupt(SegmentName.EPOCH, "checksum mismatch");
     }
     UUID owner = new UUID(bytes.getLong(), bytes.getLong());
     if (!owner.equals(logId)) {
       throw new UnusableLogException(
-          UnusableLogException.Reason.FOREIGN, "the boot epoch belongs to the log " + owner);
+          UnusableLogException.Reason.FOREIGN, "the boot epoch belongs to log " + owner);
     }
     return bytes.getLong();
   }

@@ -3,11 +3,11 @@ package io.kvorum.raft.log;
 import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
 
-/// CRC32C checksums as the log uses them.
+/// CRC32C checksums for the log format.
 final class Checksum {
   private Checksum() {}
 
-  /// The checksum of everything that remains in `bytes`, whose position does not change.
+  /// Returns the checksum of the remaining `bytes` without changing the buffer's position.
   static int of(ByteBuffer bytes) {
     CRC32C crc = new CRC32C();
     crc.update(bytes.duplicate());
@@ -22,9 +22,9 @@ final class Checksum {
     return (int) crc.getValue();
   }
 
-  /// The chain value after a frame with this checksum. Its last byte is never zero, not even after
-  /// one bit was flipped. A zero in that place therefore shows that a frame was not written to its
-  /// end.
+  /// Returns the chained checksum after a frame with the given checksum. Its last byte is never
+  /// zero, even after a single bit flip, so a zero in that position indicates a partially written
+  /// frame.
   static int chain(int previous, int frameChecksum) {
     CRC32C crc = new CRC32C();
     update(crc, previous);

@@ -21,11 +21,11 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// The log's files in a real directory, through [FileChannel].
+/// A [LogFiles] implementation backed by a directory and [FileChannel].
 ///
-/// A channel closes itself when its thread is interrupted (raft-W12). The thread `log` is never
-/// interrupted, and readers open channels of their own, so that an interrupted reader cannot close
-/// the writer's channel.
+/// Interrupting a thread closes the channel it is using (raft-W12). The `log` thread is never
+/// interrupted, and readers open separate channels so that an interrupted reader cannot close the
+/// writer's.
 public final class DirectoryFiles implements LogFiles {
   private final Path directory;
   private final Set<ChannelFile> openFiles = ConcurrentHashMap.newKeySet();
@@ -34,7 +34,7 @@ public final class DirectoryFiles implements LogFiles {
     this.directory = directory;
   }
 
-  /// Uses the files of `directory`. If it is missing, it is created durably.
+  /// Opens `directory`, creating it durably if it does not exist.
   public static DirectoryFiles at(Path directory) throws IOException {
     if (!Files.isDirectory(directory)) {
       PrivateFiles.createDirectories(directory);
@@ -60,14 +60,14 @@ public final class DirectoryFiles implements LogFiles {
     }
     channel.close();
     throw new UnusableLogException(
-        UnusableLogException.Reason.LOCKED, "another process uses the log in " + directory);
+        UnusableLogException.Reason.LOCKED, "another process is using the log in " + directory);
   }
 
   private static @Nullable FileLock tryLock(FileChannel channel) throws IOException {
     try {
       return channel.tryLock();
     } catch (OverlappingFileLockException e) {
-      return null; // held by this very process
+      return null; // already held by this process
     }
   }
 
@@ -130,8 +130,9 @@ public final class DirectoryFiles implements LogFiles {
     }
   }
 
-  /// Adds the path to an error of a system call, which [FileChannel] reports without one.
-  /// Subclasses either have the path already, or mean something else, such as an interrupt.
+  /// Adds the path to a system call error, which [FileChannel] reports without one. Subclasses of
+  /// `IOException` either include the path already or indicate something else, such as an
+  /// interrupt.
   private static IOException named(Path path, IOException failure) {
     if (failure.getClass() != IOException.class) {
       return failure;
@@ -150,7 +151,7 @@ public final class DirectoryFiles implements LogFiles {
 
   private final class ChannelFile implements LogFile {
     private final FileChannel channel;
-    private volatile Path path; // follows renames: a segment is written under another name first
+    private volatile Path path; // updated on rename: segments start under a temporary name
 
     ChannelFile(FileChannel channel, Path path) {
       this.channel = channel;

@@ -3,17 +3,17 @@ package io.kvorum.raft.log;
 import io.kvorum.invariant.Invariant;
 import java.util.Arrays;
 
-/// Where entries are on disk: a sparse list of frames, each with its first entry.
+/// A sparse index from entry index to the location of a frame on disk.
 ///
-/// Only the thread `log` writes. Readers take a [View] and need no lock. It shares arrays with the
-/// writer, who adds slots only after those that the view knows, and copies the arrays before
-/// changing earlier slots.
+/// Only the `log` thread writes to it. Readers use a lock-free [View] that shares its arrays with
+/// the writer. This is safe because the writer only appends slots past the end of any published
+/// view, and copies the arrays before modifying existing slots.
 ///
-/// Slot k covers the entries from its first index up to the first index of slot k+1. Reading on
-/// from its frame finds each of them once and in order, because a truncation always begins a new
-/// slot.
+/// Slot k covers the entries from its first index up to the first index of slot k+1. A forward scan
+/// from its frame yields each of them exactly once and in order, because a truncation always starts
+/// a new slot.
 final class EntryIndex {
-  /// A slot takes 20 bytes. A new one is added only this far after the last one.
+  /// The minimum distance on disk between slots. Each slot takes 20 bytes of memory.
   private static final int STRIDE_BYTES = 16 << 10;
 
   private static final int INITIAL_SLOTS = 64;
@@ -26,8 +26,8 @@ final class EntryIndex {
   private long lastIndex;
   private volatile View published = new View(firsts, segments, offsets, 0, 0, 1, 0);
 
-  /// Adds a frame that contains the entries from `first` to `last`. Earlier entries from `first` on
-  /// are no longer valid.
+  /// Adds a frame containing entries `first` through `last`, invalidating any existing entries at
+  /// or after `first`.
   void note(FrameAt frame, long first, long last) {
     boolean truncates = to > from && first <= lastIndex;
     if (truncates) {
@@ -44,12 +44,12 @@ final class EntryIndex {
     lastIndex = last;
   }
 
-  /// Removes all entries. The next one may have any index.
+  /// Removes all entries. The next entry can have any index.
   void clear() {
     copyWith(0, 0, INITIAL_SLOTS);
   }
 
-  /// Removes what is in segments below `segment`.
+  /// Removes the slots for segments below `segment`.
   void dropSegmentsBelow(long segment) {
     int keep = from;
     while (keep < to && segments[keep] < segment) {
@@ -60,12 +60,12 @@ final class EntryIndex {
     }
   }
 
-  /// Lets readers see the entries `[firstIndex, upToIndex]`.
+  /// Makes the entries `[firstIndex, upToIndex]` visible to readers.
   void publish(long firstIndex, long upToIndex) {
     published = new View(firsts, segments, offsets, from, to, firstIndex, upToIndex);
   }
 
-  /// The entries that readers may ask for. Any thread.
+  /// The entries currently visible to readers. Thread-safe.
   View view() {
     return published;
   }
@@ -96,10 +96,11 @@ final class EntryIndex {
     to = count;
   }
 
-  /// A place on disk.
+  /// The location of a frame on disk.
   record FrameAt(long segment, int offset) {}
 
-  /// What readers see. It is immutable, although it shares arrays with the writer.
+  /// A read-only view of the index. Effectively immutable, although it shares arrays with the
+  /// writer.
   static final class View {
     private final long[] firsts;
     private final long[] segments;
@@ -146,7 +147,7 @@ final class EntryIndex {
       return new FrameAt(segments[slot], offsets[slot]);
     }
 
-    /// The first index the slot does not cover.
+    /// The exclusive end of the index range that the slot covers.
     long endOf(int slot) {
       return slot + 1 < to ? firsts[slot + 1] : lastIndex + 1;
     }

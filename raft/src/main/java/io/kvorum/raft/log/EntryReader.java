@@ -10,9 +10,9 @@ import java.nio.file.NoSuchFileException;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Reads one range of entries from the disk, and verifies every frame. It may run on any thread. It
-/// opens the segments on its own, so it does not disturb the writer, and can finish a segment that
-/// is dropped in the meantime.
+/// Reads a range of entries from disk, verifying every frame. Can run on any thread. It opens its
+/// own file handles, so it does not interfere with the writer and can finish reading a segment that
+/// is dropped concurrently.
 final class EntryReader {
   private final LogFiles files;
   private final EntryIndex.View view;
@@ -28,7 +28,7 @@ final class EntryReader {
   List<Entry> read(long fromIndex, long toIndexExclusive, long maxBytes) throws IOException {
     Invariant.check(
         fromIndex <= toIndexExclusive && toIndexExclusive <= view.lastIndex() + 1,
-        "[%d, %d) cannot be read, because the log ends with %d",
+        "cannot read [%d, %d): the last index is %d",
         fromIndex,
         toIndexExclusive,
         view.lastIndex());

@@ -3,20 +3,21 @@ package io.kvorum.raft.log;
 import io.kvorum.invariant.Invariant;
 import java.nio.ByteBuffer;
 
-/// The reused buffer in which frames are built before they are written together.
+/// A reusable buffer in which frames are assembled for a single write.
 ///
-/// Owned by the thread `log`. It grows for a large batch and shrinks afterwards, so that one huge
-/// command does not keep its memory for ever.
+/// Confined to the `log` thread. It grows to fit a large batch and shrinks afterward, so that one
+/// huge command does not pin memory indefinitely.
 final class FrameBuffer {
   private static final int INITIAL_BYTES = 256 << 10;
 
-  /// Enough for every ordinary batch, and little compared to the memory of a member.
+  /// Large enough for any typical batch, yet small relative to a member's total memory.
   private static final int RETAINED_BYTES = 16 << 20;
 
   private ByteBuffer buffer = ByteBuffer.allocateDirect(INITIAL_BYTES);
   private int frameStart;
 
-  /// Starts a frame. The caller puts exactly `payloadBytes` of records into the returned buffer.
+  /// Starts a frame. The caller must write exactly `payloadBytes` of records to the returned
+  /// buffer.
   ByteBuffer startFrame(int payloadBytes) {
     reserve(Math.toIntExact(FrameLayout.frameBytes(payloadBytes)));
     frameStart = buffer.position();
@@ -25,17 +26,17 @@ final class FrameBuffer {
     return buffer;
   }
 
-  /// Where the frame that was started last begins in this buffer.
+  /// The buffer offset of the most recently started frame.
   int frameStart() {
     return frameStart;
   }
 
-  /// Completes the frame for its place in the log, and returns the chain value after it.
+  /// Completes the frame for the given log position and returns the new chained checksum.
   int finishFrame(FramePlace place) {
     int payloadBytes = buffer.position() - frameStart - FrameLayout.HEADER_BYTES;
     Invariant.check(
         payloadBytes == buffer.getInt(frameStart) && payloadBytes > 0,
-        "a frame of %d bytes was announced with %d",
+        "frame has %d payload bytes, but %d were declared",
         payloadBytes,
         buffer.getInt(frameStart));
     int trailer =
@@ -64,12 +65,12 @@ final class FrameBuffer {
     return buffer.position() == 0;
   }
 
-  /// The size of the finished frames.
+  /// The total size of the completed frames.
   int bytes() {
     return buffer.position();
   }
 
-  /// The finished frames, ready to be written. Call [#clear] afterwards.
+  /// The completed frames, ready to be written. Call [#clear] afterward.
   ByteBuffer frames() {
     return buffer.duplicate().flip();
   }
@@ -90,9 +91,9 @@ final class FrameBuffer {
     buffer = larger.put(frames());
   }
 
-  /// The place of a frame, and what its header says about the log before it.
+  /// The position of a frame and the preceding log state that it records.
   ///
-  /// @param offset position in the file
-  /// @param syncedSequence the highest sequence that is known to be synced
+  /// @param offset the file offset
+  /// @param syncedSequence the highest sequence known to be synced
   record FramePlace(int salt, long offset, long sequence, long syncedSequence, int chainBefore) {}
 }

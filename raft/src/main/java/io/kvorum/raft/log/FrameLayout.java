@@ -2,7 +2,7 @@ package io.kvorum.raft.log;
 
 import java.nio.ByteBuffer;
 
-/// The sizes of a frame's parts, and arithmetic on sectors (raft-W2). Decision 4 shows the layout.
+/// Frame field sizes and offsets, and sector arithmetic (raft-W2). See decision 4 for the layout.
 final class FrameLayout {
   static final int ALIGNMENT = 8;
   static final int SECTOR_BYTES = 512;
@@ -18,13 +18,13 @@ final class FrameLayout {
 
   private FrameLayout() {}
 
-  /// The length of a whole frame around records of this size.
+  /// The total size of a frame with the given payload size.
   static long frameBytes(long payloadBytes) {
     return HEADER_BYTES + (payloadBytes + ALIGNMENT - 1) / ALIGNMENT * ALIGNMENT + TRAILER_BYTES;
   }
 
-  /// How many sectors contain nothing but zeros of this frame. Sectors with a part of its header or
-  /// trailer do not count. The frame is the range `[start, end)` of the buffer.
+  /// Counts the all-zero sectors in the frame at `[start, end)` of the buffer, excluding sectors
+  /// that overlap its header or trailer.
   static int zeroSectors(ByteBuffer buffer, int start, int end, long fileOffset) {
     int zeros = 0;
     long firstSector = nextSector(fileOffset + HEADER_BYTES);

@@ -10,12 +10,12 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// The state that follows from the records of a log in their order: the newest hard state, the
-/// newest marker, and the entries that are valid (raft-W5). Recovery builds it, and the thread
-/// `log` keeps it up to date.
+/// The state obtained by replaying the log's records in order: the latest hard state, the latest
+/// marker, and the valid entries (raft-W5). Built during recovery and then maintained by the `log`
+/// thread.
 ///
-/// Each `take` returns what is wrong with the record, or null. In recovery an error means that the
-/// log is damaged; in the writer it means that the program is wrong.
+/// Each [#take] overload returns a validation error, or null if the record is valid. An error
+/// indicates corruption during recovery and a bug in the writer.
 final class LogContents {
   private HardState hardState = HardState.NONE;
   private @Nullable SnapshotMarker marker;
@@ -23,7 +23,7 @@ final class LogContents {
   private EntryId last;
   private final List<Long> configurationIndexes = new ArrayList<>();
 
-  /// Starts with the segment whose header names `previous` as the entry before it.
+  /// Starts at the segment whose header has `previous` as the preceding entry.
   LogContents(EntryId previous) {
     this.terms = new LogTerms(previous, List.of());
     this.last = previous;
@@ -33,17 +33,17 @@ final class LogContents {
     return hardState;
   }
 
-  /// The newest marker. It is null only if the log was never completely created.
+  /// The latest marker. Null only if log creation never completed.
   @Nullable SnapshotMarker marker() {
     return marker;
   }
 
-  /// The id of the entry before the first one.
+  /// The id preceding the first entry.
   EntryId previous() {
     return terms.base();
   }
 
-  /// The newest entry, or [#previous] if there is none.
+  /// The last entry, or [#previous] if the log is empty.
   EntryId last() {
     return last;
   }
@@ -52,14 +52,13 @@ final class LogContents {
     return previous().index() + 1;
   }
 
-  /// The first entry of every further term after [#previous], in index order.
+  /// The first entry of each term that starts after [#previous], in index order.
   List<EntryId> furtherTerms() {
     return terms.further();
   }
 
-  /// The index of the second-last configuration entry, or 0. This entry is known to be committed,
-  /// because a leader proposes a change only after it has applied the one before (raft-M8,
-  /// raft-RC4).
+  /// The index of the second-to-last configuration entry, or 0. That entry must be committed,
+  /// because a leader proposes a change only after applying the previous one (raft-M8, raft-RC4).
   long commitFloor() {
     int count = configurationIndexes.size();
     return count < 2 ? 0 : configurationIndexes.get(count - 2);
@@ -72,20 +71,22 @@ final class LogContents {
 
   @Nullable String take(HardState next) {
     if (next.ballot().term() < hardState.ballot().term()) {
-      return "term %d falls to %d".formatted(hardState.ballot().term(), next.ballot().term());
+      return "term regressed from %d to %d"
+          .formatted(hardState.ballot().term(), next.ballot().term());
     }
     boolean changedVote =
         next.ballot().term() == hardState.ballot().term()
             && hardState.ballot().vote().isPresent()
             && !hardState.ballot().vote().equals(next.ballot().vote());
     if (changedVote) {
-      return "the vote of term " + next.ballot().term() + " changes";
+      return "the vote in term " + next.ballot().term() + " changed";
     }
     if (next.commitIndex() < hardState.commitIndex()) {
-      return "commit index %d falls to %d".formatted(hardState.commitIndex(), next.commitIndex());
+      return "commit index regressed from %d to %d"
+          .formatted(hardState.commitIndex(), next.commitIndex());
     }
     if (next.commitIndex() > last().index()) {
-      return "commit index %d lies beyond the last entry %s".formatted(next.commitIndex(), last());
+      return "commit index %d is beyond the last entry %s".formatted(next.commitIndex(), last());
     }
     hardState = next;
     return null;
@@ -97,7 +98,7 @@ final class LogContents {
     }
     if (id.index() <= last().index()) {
       if (id.index() <= hardState.commitIndex()) {
-        return "entry %s replaces a committed one".formatted(id); // raft-I25
+        return "entry %s overwrites a committed entry".formatted(id); // raft-I25
       }
       truncateFrom(id.index());
     }
@@ -114,7 +115,7 @@ final class LogContents {
 
   @Nullable String take(SnapshotMarker next, MarkerMode mode) {
     if (mode != modeOf(next) && !isBehind(next)) {
-      return "marker %s is %s, the log holds (%s, %s]"
+      return "marker %s is %s, but the log contains (%s, %s]"
           .formatted(next.id(), mode, previous(), last());
     }
     if (mode == MarkerMode.REPLACED) {
@@ -126,8 +127,8 @@ final class LogContents {
     return null;
   }
 
-  /// Whether the log keeps its entries when this marker is written (raft-S5). It does if it
-  /// contains the entry that the marker names.
+  /// Determines whether writing this marker keeps the existing entries (raft-S5). They are kept if
+  /// the log contains the marker's entry.
   MarkerMode modeOf(SnapshotMarker next) {
     return holds(next.id()) || isBehind(next) ? MarkerMode.KEPT : MarkerMode.REPLACED;
   }
@@ -138,14 +139,14 @@ final class LogContents {
         && terms.termAt(id.index()) == id.term();
   }
 
-  /// Whether the marker names an entry whose term this log no longer knows, so that there cannot be
-  /// a conflict.
+  /// Whether the marker refers to an entry whose term is no longer known, in which case it cannot
+  /// conflict with the log.
   private boolean isBehind(SnapshotMarker next) {
     return next.id().index() < previous().index()
         || (next.id().index() == previous().index() && previous().term() == 0);
   }
 
-  /// Drops the entries up to `index`, or all if there are fewer.
+  /// Drops the entries up to `index`, or all of them if the log ends earlier.
   void dropThrough(long index) {
     long upTo = Math.min(index, last().index());
     if (upTo > previous().index()) {
@@ -156,8 +157,8 @@ final class LogContents {
 
   private void truncateFrom(long index) {
     if (index <= previous().index()) {
-      // Entries before this segment were replaced after it began; those that stand start here, and
-      // nothing is known of the term before them.
+      // The truncation reaches back before this segment. The valid entries now start here, and the
+      // term of the preceding entry is unknown.
       last = new EntryId(0, index - 1);
       terms = new LogTerms(last, List.of());
     } else {

@@ -5,18 +5,19 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 
-/// An open file of the log. One handle is used by one thread at a time.
+/// An open log file. A handle must be used by only one thread at a time.
 public interface LogFile extends Closeable {
-  /// Writes at least one remaining byte at `position`, and returns how many; often not all of them.
+  /// Writes at least one byte at `position` and returns the number written. Short writes are
+  /// common.
   int write(ByteBuffer source, long position) throws IOException;
 
   /// Reads at least one byte at `position`, or returns -1 at the end of the file.
   int read(ByteBuffer target, long position) throws IOException;
 
-  /// Makes all bytes written so far durable, but not necessarily a changed file size.
+  /// Syncs the data written so far, but not necessarily the file size.
   void forceData() throws IOException;
 
-  /// Makes bytes and size durable.
+  /// Syncs both the data and the file size.
   void forceAll() throws IOException;
 
   long size() throws IOException;
@@ -24,7 +25,7 @@ public interface LogFile extends Closeable {
   /// Truncates the file to `size` bytes.
   void truncate(long size) throws IOException;
 
-  /// Writes everything that remains in `source`.
+  /// Writes all remaining bytes of `source`.
   default void writeFully(ByteBuffer source, long position) throws IOException {
     long at = position;
     while (source.hasRemaining()) {
@@ -36,14 +37,14 @@ public interface LogFile extends Closeable {
     }
   }
 
-  /// Fills `target` from `position` on.
+  /// Fills `target`, reading from `position`.
   default void readFully(ByteBuffer target, long position) throws IOException {
     long at = position;
     while (target.hasRemaining()) {
       int read = read(target, at);
       if (read < 0) {
         throw new EOFException(
-            "the file ends at " + at + ", " + target.remaining() + " bytes too early");
+            "unexpected end of file at " + at + ", " + target.remaining() + " bytes missing");
       }
       at += read;
     }

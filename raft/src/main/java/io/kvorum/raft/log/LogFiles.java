@@ -3,21 +3,21 @@ package io.kvorum.raft.log;
 import java.io.IOException;
 import java.util.List;
 
-/// The directory of a log, and every operation on it that can fail or be lost.
+/// Abstracts the log directory and every file system operation that can fail or be lost in a crash.
 ///
-/// The creation, renaming and deletion of a file are durable only after [#forceDirectory], its
-/// bytes only after the file's own force. [DirectoryFiles] uses a real directory; the tests have an
-/// implementation that loses what was not forced.
+/// Creating, renaming or deleting a file is durable only after [#forceDirectory], and file contents
+/// only after the file itself is synced. [DirectoryFiles] is the production implementation; tests
+/// use one that discards unsynced changes.
 public interface LogFiles {
   /// Locks the directory for this process until the returned lock is closed (raft-W13).
   ///
-  /// @throws UnusableLogException if the directory is locked already
+  /// @throws UnusableLogException if the directory is already locked
   AutoCloseableLock lock(String name) throws IOException;
 
   /// The names of all files, in no particular order.
   List<String> list() throws IOException;
 
-  /// Creates an empty file, open for reading and writing. Fails if the name is taken.
+  /// Creates an empty file and opens it for reading and writing. Fails if the file already exists.
   LogFile create(String name) throws IOException;
 
   /// Opens an existing file for reading and writing.
@@ -26,7 +26,7 @@ public interface LogFiles {
   /// Opens an existing file for reading, independently of any other handle.
   LogFile openToRead(String name) throws IOException;
 
-  /// Renames a file. A file that already has the new name is replaced atomically.
+  /// Renames a file, atomically replacing any existing file with the new name.
   void rename(String from, String to) throws IOException;
 
   void delete(String name) throws IOException;
@@ -34,10 +34,10 @@ public interface LogFiles {
   /// Makes all creations, renames and deletions so far durable.
   void forceDirectory() throws IOException;
 
-  /// Bytes this process may still allocate on the file system.
+  /// The number of bytes available to this process on the file system.
   long usableBytes() throws IOException;
 
-  /// A held lock.
+  /// A directory lock, released on close.
   interface AutoCloseableLock extends AutoCloseable {
     @Override
     void close() throws IOException;

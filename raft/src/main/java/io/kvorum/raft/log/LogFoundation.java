@@ -10,8 +10,8 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 
-/// Creates the first segment of a new log. The segment gets its name last. If the name exists, the
-/// log is complete; a crash before that leaves nothing that could be mistaken for a log.
+/// Creates the first segment of a new log. The segment is renamed into place as the last step, so a
+/// crash leaves either a complete log or nothing that could be mistaken for one.
 final class LogFoundation {
   private static final String TEMPORARY = "first" + SegmentName.TEMPORARY;
 
@@ -20,7 +20,7 @@ final class LogFoundation {
   static void lay(LogFiles files, LogIdentity identity, LogOptions options, SnapshotMarker founding)
       throws IOException {
     if (!LogRecovery.segmentNumbers(files).isEmpty()) {
-      throw new UnusableLogException(Reason.EXISTS, "there is a log in the log directory already");
+      throw new UnusableLogException(Reason.EXISTS, "the log directory already contains a log");
     }
     for (String name : files.list()) {
       if (name.endsWith(SegmentName.TEMPORARY)) {

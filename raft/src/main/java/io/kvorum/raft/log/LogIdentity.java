@@ -3,9 +3,9 @@ package io.kvorum.raft.log;
 import io.kvorum.raft.membership.MemberId;
 import java.util.UUID;
 
-/// The cluster, member and data directory that a log belongs to. Every segment contains this
-/// identity, and a log with another one is refused (raft-RC6).
+/// The cluster, member and data directory that a log belongs to. It is stored in every segment, and
+/// a log with a different identity is rejected (raft-RC6).
 ///
-/// @param clusterId unsigned
-/// @param logId the random id of the data directory; after a disk was wiped, it is a different one
+/// @param clusterId the cluster id, unsigned
+/// @param logId the data directory's random id, which changes when the disk is wiped
 public record LogIdentity(long clusterId, MemberId memberId, UUID logId) {}

@@ -4,19 +4,18 @@ import io.kvorum.invariant.Invariant;
 import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
 
-/// Settings of a log. They do not affect what it contains.
+/// Log settings. None of them affects the log's contents.
 ///
-/// @param segmentBytes capacity of an ordinary segment; only a larger batch gets a larger one
-/// @param firstSegmentBytes capacity of the first segment and of those that recovery creates. It is
-///   small, because they are filled with zeros before the member can serve
-/// @param reserveBytes size of the reserve, a file that is deleted to gain space when the disk is
-///   full (raft-W11)
-/// @param minimumFreeBytes below this much free space the log reports [LogSpace#LOW]
+/// @param segmentBytes the capacity of a regular segment, exceeded only to fit an oversized batch
+/// @param firstSegmentBytes the capacity of the first segment and of segments created by recovery.
+///   Kept small because they must be zero-filled before the member can serve requests
+/// @param reserveBytes the size of the ballast file, which is deleted to free space when the disk
+///   is full (raft-W11)
+/// @param minimumFreeBytes the free space below which the log reports [LogSpace#LOW]
 /// @param sync whether batches are synced
-/// @param background runs work that the thread `log` need not wait for, such as creating the next
-///   segment
-/// @param nanoClock measures syncs
-/// @param listener is told about syncs
+/// @param background runs work off the `log` thread, such as preallocating the next segment
+/// @param nanoClock used to time syncs
+/// @param listener notified of syncs
 public record LogOptions(
     int segmentBytes,
     int firstSegmentBytes,
@@ -31,38 +30,39 @@ public record LogOptions(
 
   /// Whether batches are synced.
   public enum Sync {
-    /// Every batch is synced before it counts as durable.
+    /// Every batch is synced before it is reported as durable.
     ALWAYS,
-    /// Nothing is ever synced (`--unsafe-no-fsync`): a power failure may lose anything.
+    /// Batches are never synced (`--unsafe-no-fsync`). Any data can be lost on power failure.
     NEVER
   }
 
-  /// Is told what the disk does, on the thread `log`.
+  /// Receives disk timings. Called on the `log` thread.
   @FunctionalInterface
   public interface DiskListener {
-    /// A sync of a batch took this long.
+    /// Called after a batch is synced.
     void synced(long durationNanos);
 
-    /// The operating system accepted these bytes, which took this long.
+    /// Called after the operating system accepts a write.
     default void written(long bytes, long durationNanos) {}
   }
 
   public LogOptions {
     Invariant.check(
         segmentBytes >= SMALLEST_SEGMENT_BYTES && segmentBytes % 512 == 0,
-        "segments of %d bytes are too small, or not whole sectors",
+        "segment size %d is too small or not sector-aligned",
         segmentBytes);
     Invariant.check(
         firstSegmentBytes >= SMALLEST_SEGMENT_BYTES && firstSegmentBytes % 512 == 0,
-        "a first segment of %d bytes is too small, or not whole sectors",
+        "first segment size %d is too small or not sector-aligned",
         firstSegmentBytes);
     Invariant.check(
         reserveBytes >= SMALLEST_SEGMENT_BYTES && reserveBytes % 512 == 0,
-        "a reserve of %d bytes is too small, or not whole sectors",
+        "reserve size %d is too small or not sector-aligned",
         reserveBytes);
   }
 
-  /// 64 MiB segments, every batch synced, background work on threads of its own.
+  /// Returns the defaults: 64 MiB segments, an fsync per batch, and background work on dedicated
+  /// threads.
   public static LogOptions defaults(LongSupplier nanoClock) {
     return new LogOptions(
         64 * MIB,

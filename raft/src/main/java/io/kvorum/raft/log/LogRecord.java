@@ -6,23 +6,23 @@ import io.kvorum.raft.HardState;
 import io.kvorum.raft.SnapshotMarker;
 import java.nio.ByteBuffer;
 
-/// One record of a frame, as recovery and readers see it (raft-W3).
+/// A decoded record within a frame (raft-W3).
 sealed interface LogRecord {
   record State(HardState hardState) implements LogRecord {}
 
-  /// One entry.
+  /// A log entry.
   ///
-  /// @param payload a view that is valid until the next frame is read
+  /// @param payload a view that is valid only until the next frame is read
   record EntryAt(EntryId id, EntryKind kind, ByteBuffer payload) implements LogRecord {}
 
   record Marker(SnapshotMarker marker, MarkerMode mode) implements LogRecord {}
 
-  /// The log was closed on purpose, after everything before this record had been synced.
+  /// Marks a clean shutdown. Everything before this record was synced before it was written.
   record CleanClose() implements LogRecord {}
 
-  /// What a snapshot marker means for the entries written before it (Raft §7, raft-S5).
+  /// How a snapshot marker affects the entries written before it (Raft §7, raft-S5).
   enum MarkerMode {
-    /// The log contains the marker's id, or begins after it: entries after the marker stay.
+    /// The log contains the marker's id or starts after it; entries after the marker are kept.
     KEPT(1),
     /// The log conflicts with the snapshot or is too short: all entries are discarded.
     REPLACED(2);

@@ -14,9 +14,9 @@ import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Recovers a log after it was locked and before it is used (spec/raft.md §3.4). Recovery deletes
-/// leftover files, scans the segments, checks them against the state store, cuts off an interrupted
-/// write, and writes again what may not be on the disk.
+/// Recovers a locked log before first use (spec/raft.md §3.4): deletes temporary files, scans the
+/// segments, validates them against the state store, truncates a torn write, and rewrites any
+/// frames that might not have reached the disk.
 final class LogRecovery {
   private static final Logger LOG = LoggerFactory.getLogger(LogRecovery.class);
 
@@ -30,11 +30,11 @@ final class LogRecovery {
     this.options = options;
   }
 
-  /// A log that can be appended to.
+  /// A recovered log, ready for appends.
   ///
-  /// @param headers the headers of all segments, first to last
-  /// @param scan the scan of exactly these segments
-  /// @param marker the marker that the core gets
+  /// @param headers the headers of all segments, in order
+  /// @param scan the scan of those segments
+  /// @param marker the marker to pass to the core
   record Recovered(
       List<SegmentHeader> headers,
       LogScan scan,
@@ -56,8 +56,7 @@ final class LogRecovery {
       new TailRewrite(files, options, headers, scan).run();
       headers = readHeaders();
       scan = LogScan.all(files, headers);
-      Invariant.check(
-          !needsRewrite(scan), "the log was rewritten, but needs to be rewritten again");
+      Invariant.check(!needsRewrite(scan), "the log still needs a rewrite after being rewritten");
       forgetUnknownTerm(scan.contents());
       HardState again = checked(scan.contents(), storeAppliedIndex);
       Invariant.check(hardState.equals(again), "%s was rewritten as %s", hardState, again);
@@ -131,9 +130,10 @@ final class LogRecovery {
         && scan.firstUnsynced().sequence() != scan.end().sequence();
   }
 
-  /// Writes the close frame again, because it may exist in the page cache only (raft-W9). It keeps
-  /// its place, and the next frame follows it. Writing the same bytes once more is safe even if it
-  /// is interrupted; writing other bytes over them could leave a mixture that looks like damage.
+  /// Rewrites the clean-close frame in place, since it might exist only in the page cache
+  /// (raft-W9). The next frame is appended after it. Rewriting identical bytes is safe even if
+  /// interrupted, whereas overwriting them with different bytes could leave a mix that looks like
+  /// corruption.
   private void confirmClose(LogScan scan) throws IOException {
     long from = scan.firstUnsynced().offset();
     ByteBuffer frame = ByteBuffer.allocate(Math.toIntExact(scan.end().offset() - from));
@@ -150,18 +150,18 @@ final class LogRecovery {
           .addKeyValue("segment", scan.lastHeader().number())
           .addKeyValue("offset", scan.end().offset())
           .addKeyValue("lastEntry", scan.contents().last())
-          .log("cutting off an interrupted write at the end of the log");
+          .log("truncating torn write at the end of the log");
     } else {
       LOG.atInfo()
           .addKeyValue("batches", scan.end().sequence() - scan.firstUnsynced().sequence())
           .addKeyValue("lastEntry", scan.contents().last())
-          .log("rewriting the unsynced end of the log");
+          .log("rewriting unsynced log tail");
     }
   }
 
-  /// A log whose prefix was dropped may begin with an entry that replaced an older one, and then
-  /// the term of the entry before it is unknown. The first entry is then used only as the id before
-  /// the rest.
+  /// A compacted log can start with an entry that overwrote an older one, in which case the term of
+  /// the preceding entry is unknown. The first entry is then dropped and serves only as the base
+  /// id.
   private static void forgetUnknownTerm(LogContents contents) {
     EntryId previous = contents.previous();
     if (previous.term() == 0 && previous.index() > 0) {
@@ -169,8 +169,8 @@ final class LogRecovery {
     }
   }
 
-  /// Checks raft-RC2 to raft-RC4, and that the log connects to the state store (raft-S10). Returns
-  /// the hard state with the highest commit index that is known.
+  /// Validates raft-RC2 to raft-RC4 and checks that there is no gap between the state store and the
+  /// log (raft-S10). Returns the hard state with the highest known commit index.
   private static HardState checked(LogContents contents, long storeAppliedIndex)
       throws UnusableLogException {
     HardState stored = contents.hardState();
@@ -198,7 +198,7 @@ final class LogRecovery {
     return new HardState(stored.ballot(), commitIndex);
   }
 
-  /// The founding marker needs no snapshot (raft-M14), because it stands for an empty state.
+  /// The bootstrap marker represents an empty state, so it needs no snapshot (raft-M14).
   private static boolean isFounding(LogContents contents, long storeAppliedIndex) {
     return storeAppliedIndex == 0 && contents.previous().equals(new EntryId(1, 1));
   }

@@ -10,11 +10,10 @@ import java.util.Deque;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// Reads all segments, first to last, and changes nothing. Finds out what the log contains, where
-/// it ends, and from where on its frames may exist in the page cache only (spec/raft.md §3.4,
-/// raft-W9).
+/// A read-only scan of all segments in order. Determines the log's contents, where it ends, and
+/// which trailing frames might exist only in the page cache (spec/raft.md §3.4, raft-W9).
 ///
-/// Only one frame is in memory at a time.
+/// Only one frame is held in memory at a time.
 final class LogScan {
   private final LogFiles files;
   private final List<SegmentHeader> headers;
@@ -27,10 +26,10 @@ final class LogScan {
   private boolean hasRemains;
   private long remainsEnd;
 
-  /// A place between two frames.
+  /// A frame boundary.
   ///
   /// @param sequence the sequence of the next frame
-  /// @param chain the chain value of the frame before
+  /// @param chain the chained checksum of the previous frame
   record Position(long offset, long sequence, int chain) {
     static Position startOf(SegmentHeader header) {
       return new Position(SegmentHeader.BYTES, header.firstSequence(), header.start().chain());
@@ -44,12 +43,12 @@ final class LogScan {
     this.end = Position.startOf(headers.getFirst());
   }
 
-  /// Scans the segments with these headers, to the end of the last one.
+  /// Scans the given segments to the end of the last one.
   static LogScan all(LogFiles files, List<SegmentHeader> headers) throws IOException {
     return before(files, headers, Long.MAX_VALUE);
   }
 
-  /// Scans up to this offset of the last segment, which must be the end of a frame.
+  /// Scans up to `lastEnd` in the last segment, which must be a frame boundary.
   static LogScan before(LogFiles files, List<SegmentHeader> headers, long lastEnd)
       throws IOException {
     LogScan scan = new LogScan(files, headers);
@@ -72,29 +71,29 @@ final class LogScan {
     return headers.getLast();
   }
 
-  /// The place of the next frame, right after the last valid one.
+  /// The position immediately after the last valid frame.
   Position end() {
     return end;
   }
 
-  /// Whether the last frame says that the log was closed on purpose.
+  /// Whether the last frame marks a clean shutdown.
   boolean isClosed() {
     return isClosed;
   }
 
-  /// The start of the first frame that may not be on the disk; [#end] if all are. After a clean
-  /// close only the close frame can be missing, because everything else was synced before it was
+  /// The start of the first frame that might not be durable, or [#end] if all are. After a clean
+  /// shutdown this can only be the close frame, because everything else was synced before it was
   /// written.
   Position firstUnsynced() {
     return unsynced.isEmpty() ? end : unsynced.getFirst();
   }
 
-  /// Whether something other than zeros follows the last valid frame.
+  /// Whether nonzero bytes follow the last valid frame.
   boolean hasRemains() {
     return hasRemains;
   }
 
-  /// Copies what follows the last valid frame to a file of its own.
+  /// Saves the bytes after the last valid frame to a separate file.
   void copyRemains() throws IOException {
     try (SegmentReader reader = SegmentReader.open(files, lastHeader().number())) {
       new TornTail(reader, end.offset(), end.sequence()).copyTo(files, remainsEnd);
@@ -105,7 +104,7 @@ final class LogScan {
     String name = SegmentName.of(header.number());
     Position start = Position.startOf(header);
     if (start.sequence() != end.sequence() || start.chain() != end.chain()) {
-      throw UnusableLogException.corrupt(name, "it does not continue the segment before it");
+      throw UnusableLogException.corrupt(name, "not contiguous with the previous segment");
     }
     if (!header.previous().equals(contents.last())) {
       throw UnusableLogException.corrupt(
@@ -137,8 +136,7 @@ final class LogScan {
   private void frame(SegmentReader reader, Found.Frame frame) throws IOException {
     if (!frame.isSuccessorOf(end.chain(), end.sequence())) {
       throw corrupt(
-          reader,
-          "batch %d is in the place of batch %d".formatted(frame.sequence(), end.sequence()));
+          reader, "found batch %d, expected batch %d".formatted(frame.sequence(), end.sequence()));
     }
     syncedSequence = Math.max(syncedSequence, frame.syncedSequence());
     isClosed = false;

@@ -1,10 +1,10 @@
 package io.kvorum.raft.log;
 
-/// How much space the file system has left for the log (raft-W11).
+/// The free space status of the log's file system (raft-W11).
 public enum LogSpace {
-  /// There is enough space for ordinary work.
+  /// There is enough space for normal operation.
   AMPLE,
-  /// Free space is below the minimum, or the reserve is in use. Nothing refuses writes because of
-  /// this yet (raft-W11).
+  /// Free space is below the minimum, or the reserve is in use. Writes are not currently rejected
+  /// in this state (raft-W11).
   LOW
 }

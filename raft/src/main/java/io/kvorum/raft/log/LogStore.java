@@ -5,26 +5,26 @@ import io.kvorum.raft.Persist;
 import java.io.IOException;
 import java.util.List;
 
-/// The durable Raft log of a member. Owned by the thread `log`, except where a method says so.
+/// A member's durable Raft log. Confined to the `log` thread unless a method states otherwise.
 public interface LogStore extends AutoCloseable {
-  /// Executes storage commands in order, with one write and one sync. All of them are durable on
+  /// Executes storage commands in order, using one write and one sync. All of them are durable on
   /// return (raft-W7).
   ///
-  /// After any failure the store refuses all further calls (raft-W8), because only a restart can
-  /// tell what the disk contains.
+  /// After any failure the store rejects all further calls (raft-W8), because only recovery can
+  /// determine what is on disk.
   void append(List<Persist> commands) throws IOException;
 
-  /// Reads durable entries of `[fromIndex, toIndexExclusive)` in order: as many as fit into
-  /// `maxBytes` of payload, and at least one. Any thread. Reads the disk and may take milliseconds.
+  /// Reads durable entries in `[fromIndex, toIndexExclusive)`, limited to `maxBytes` of payload but
+  /// always at least one. Thread-safe. Performs disk I/O and can block for milliseconds.
   ///
-  /// @throws DroppedEntriesException if the log has dropped the first entries of the range
+  /// @throws DroppedEntriesException if the start of the range has been dropped
   List<Entry> read(long fromIndex, long toIndexExclusive, long maxBytes) throws IOException;
 
-  /// Drops entries up to `index`, as far as whole segments and the newest durable snapshot marker
-  /// allow. The state store must durably contain everything up to `index`.
+  /// Drops entries up to `index`, in whole segments and no further than the latest durable snapshot
+  /// marker. The state store must have persisted everything up to `index`.
   void dropPrefix(long index) throws IOException;
 
-  /// Marks the end of the log as intended, and makes that durable.
+  /// Durably records a clean shutdown and closes the log.
   @Override
   void close() throws IOException;
 }

@@ -10,15 +10,14 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 
-/// The thread `log`: takes all storage commands that wait, and executes them in order with one
-/// append (raft-W7).
+/// Runs the `log` thread, which group-commits queued storage commands in order with a single append
+/// (raft-W7).
 ///
-/// While one sync runs, the next commands collect, so load makes batches larger instead of slower.
-/// Nobody else has access to the thread, and it is never interrupted, because an interrupt would
-/// close its files (raft-W12). After the first failure it executes and reports nothing more
-/// (raft-W8).
+/// Commands accumulate while a sync is in progress, so higher load produces larger batches rather
+/// than more syncs. The thread is private and never interrupted, since an interrupt would close its
+/// files (raft-W12). After the first failure it executes and reports nothing further (raft-W8).
 public final class LogWriter implements AutoCloseable {
-  /// The most payload in one append, which limits how long later commands wait.
+  /// The maximum payload per append, which bounds the latency of later commands.
   private static final long GROUP_BYTES = 8L << 20;
 
   private final LogStore store;
@@ -39,17 +38,17 @@ public final class LogWriter implements AutoCloseable {
     this.thread = Thread.ofPlatform().name("log").unstarted(this::run);
   }
 
-  /// Starts the thread, which owns `store` from now on.
+  /// Starts the writer thread, which takes ownership of `store`.
   public static LogWriter start(LogStore store, Limits limits, Listener listener) {
     LogWriter writer = new LogWriter(store, limits, listener);
     writer.thread.start();
     return writer;
   }
 
-  /// How much may wait to be written.
+  /// Write queue limits.
   ///
-  /// @param entries waiting entries; a command without any counts as one
-  /// @param bytes waiting payload
+  /// @param entries the maximum number of queued entries; a command without entries counts as one
+  /// @param bytes the maximum queued payload
   public record Limits(long entries, long bytes) {
     /// A fast disk writes this much in well under a second.
     public static final Limits DEFAULT = new Limits(64 << 10, 64L << 20);
@@ -57,19 +56,19 @@ public final class LogWriter implements AutoCloseable {
     public Limits {
       Invariant.check(
           entries > 0 && bytes > 0,
-          "the limits of %d entries and %d bytes must be above zero",
+          "queue limits must be positive: %d entries, %d bytes",
           entries,
           bytes);
     }
   }
 
-  /// Is told about completed commands, on the thread `log`. Must not block.
+  /// Receives write completions. Called on the `log` thread and must not block.
   public interface Listener {
-    /// All commands up to this sequence are durable.
+    /// Called when all commands up to `lastSequence` are durable.
     void persisted(long lastSequence);
 
-    /// The log has failed. Commands that were not reported as persisted may or may not be on the
-    /// disk, and none will be reported later. Called at most once. The member must halt.
+    /// Called at most once, when the log fails. Commands not yet reported as persisted may or may
+    /// not be on disk and will never be reported. The member must halt.
     void failed(Throwable cause);
   }
 
@@ -81,15 +80,15 @@ public final class LogWriter implements AutoCloseable {
     record End() implements Task {}
   }
 
-  /// Whether another command may be offered. A producer that sees false waits for the next
-  /// completion. One that sees true may offer one command of any size.
+  /// Whether the queue can accept another command, of any size. If not, the producer should wait
+  /// for the next completion.
   public boolean hasRoom() {
     return queuedEntries.get() < limitEntries && queuedBytes.get() < limitBytes;
   }
 
-  /// Enqueues a command and returns at once. There is only one producer, and sequences ascend.
+  /// Enqueues a command without blocking. Must be called by a single producer, in sequence order.
   ///
-  /// @return false if there is no room; the command was not enqueued then
+  /// @return false if the queue is full and the command was not enqueued
   public boolean offer(Persist command) {
     if (!hasRoom()) {
       return false;
@@ -100,14 +99,13 @@ public final class LogWriter implements AutoCloseable {
     return true;
   }
 
-  /// Asks for [LogStore#dropPrefix] after all commands offered so far. Any thread.
+  /// Schedules [LogStore#dropPrefix] to run after all commands offered so far. Thread-safe.
   public void dropPrefix(long index) {
     enqueue(new Task.DropPrefix(index));
   }
 
-  /// Executes the offered commands, closes the store and ends the thread. Returns when that is
-  /// done, even if the caller is interrupted in the meantime. Must not be called on the thread
-  /// `log`.
+  /// Executes the queued commands, closes the store and stops the thread. Blocks uninterruptibly
+  /// until done. Must not be called on the `log` thread.
   @Override
   public void close() {
     enqueue(new Task.End());
@@ -116,7 +114,7 @@ public final class LogWriter implements AutoCloseable {
       try {
         thread.join();
       } catch (InterruptedException e) {
-        wasInterrupted = true; // half a close would leave the files in use
+        wasInterrupted = true; // returning early would leave the files open
       }
     }
     if (wasInterrupted) {
@@ -145,16 +143,16 @@ public final class LogWriter implements AutoCloseable {
     }
   }
 
-  /// Closes the files of a store that has failed.
+  /// Closes the store after a failure.
   private void abandon() {
     try {
       store.close();
     } catch (Exception e) {
-      return; // the failure that matters has been reported
+      return; // the original failure was already reported
     }
   }
 
-  /// Waits for work, and takes as much as fits a group.
+  /// Waits for work, then fills the batch from the queue.
   private void fill(Group group) {
     group.clear();
     while (queue.isEmpty()) {
@@ -197,7 +195,7 @@ public final class LogWriter implements AutoCloseable {
     return bytes;
   }
 
-  /// The work of one turn of the thread: commands, then at most one drop of the prefix.
+  /// The work for one loop iteration: storage commands, followed by at most one prefix drop.
   private static final class Group {
     private final List<Persist> commands = new ArrayList<>();
     private long entries;

@@ -9,8 +9,8 @@ import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Set;
 
-/// Creates files and directories that only their owner can access, whatever the umask is (decision
-/// 41). The mode is set on creation, so there is no moment at which another user could open them.
+/// Creates files and directories with owner-only permissions, regardless of the umask (decision
+/// 41). The mode is set at creation, so there is no window in which another user could open them.
 public final class PrivateFiles {
   private static final Set<PosixFilePermission> DIRECTORY =
       PosixFilePermissions.fromString("rwx------");
@@ -28,7 +28,7 @@ public final class PrivateFiles {
     Files.setPosixFilePermissions(directory, DIRECTORY);
   }
 
-  /// Opens a file. If `options` create it, it gets mode 600.
+  /// Opens a file, with mode 600 if `options` cause it to be created.
   public static FileChannel open(Path file, OpenOption... options) throws IOException {
     return FileChannel.open(file, Set.of(options), PosixFilePermissions.asFileAttribute(FILE));
   }

@@ -10,7 +10,7 @@ import io.kvorum.raft.membership.MemberId;
 import java.nio.ByteBuffer;
 import java.util.Collection;
 
-/// Writes records (raft-W3). Decision 4 shows their layout; [RecordReader] reads them.
+/// Encodes log records (raft-W3). See decision 4 for the layout and [RecordReader] for decoding.
 final class RecordCodec {
   static final int HEAD_BYTES = 8;
   static final int HARD_STATE = 1;
@@ -34,7 +34,7 @@ final class RecordCodec {
     return HEAD_BYTES + HARD_STATE_BYTES;
   }
 
-  /// Copies the payload into the buffer; nothing else copies it on its way to the disk.
+  /// Copies the payload into the buffer. This is the only copy made on the write path.
   static void putEntry(ByteBuffer target, Entry entry) {
     ByteString payload = entry.payload();
     putHead(target, ENTRY, entry.kind().code(), ENTRY_ID_BYTES + payload.size());

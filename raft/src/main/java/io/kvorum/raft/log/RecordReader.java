@@ -13,14 +13,13 @@ import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.TreeSet;
 
-/// Reads the records of one verified frame. The checksum of the frame was right, so a record that
-/// cannot be understood was written by a later version or by a faulty program. Such a record is
-/// refused, never skipped.
+/// Decodes the records of a verified frame. Since the frame's checksum matched, an undecodable
+/// record must come from a newer version or a bug. Such records are rejected, never skipped.
 final class RecordReader {
   private final String where;
   private final ByteBuffer records;
 
-  /// Reads what remains in `records`; `where` names the place in messages.
+  /// Reads the remaining bytes of `records`. `where` identifies the frame in error messages.
   RecordReader(ByteBuffer records, String where) {
     this.records = records;
     this.where = where;
@@ -48,7 +47,7 @@ final class RecordReader {
       return decoded;
     } catch (BufferUnderflowException e) {
       throw new UnusableLogException(
-          UnusableLogException.Reason.CORRUPT, where + ": a record ends too early", e);
+          UnusableLogException.Reason.CORRUPT, where + ": truncated record", e);
     }
   }
 
@@ -111,11 +110,12 @@ final class RecordReader {
   }
 
   private UnusableLogException malformed(int kind) {
-    return UnusableLogException.corrupt(where, "a record of kind " + kind + " has a wrong length");
+    return UnusableLogException.corrupt(
+        where, "a record of kind " + kind + " has an invalid length");
   }
 
   private UnusableLogException unknown(String what) {
     return new UnusableLogException(
-        UnusableLogException.Reason.NEWER_FORMAT, where + ": " + what + " is not known");
+        UnusableLogException.Reason.NEWER_FORMAT, where + ": " + what + " is unknown");
   }
 }

@@ -6,17 +6,17 @@ import io.kvorum.raft.SnapshotMarker;
 import java.util.List;
 import java.util.Optional;
 
-/// What is known of a log after its recovery. Its entries are read on demand.
+/// The log metadata found by recovery. Entries are read on demand.
 ///
-/// @param hardState the newest one; its commit index includes everything that is known to be
-///   committed (raft-RC2, raft-RC4)
-/// @param marker the newest marker at or below what the state store has applied
-/// @param previous the id right before the first entry that can be read
-/// @param last the newest entry; `previous` if there is none
+/// @param hardState the latest hard state, with the highest known commit index (raft-RC2, raft-RC4)
+/// @param marker the latest marker at or below the state store's applied index
+/// @param previous the id preceding the first readable entry
+/// @param last the last entry, or `previous` if the log is empty
 /// @param terms the terms of all entries after `previous`, in index order
-/// @param committedConfiguration the index of the newest configuration entry that is known to be
-///   committed; 0 if there is none in the log
-/// @param bootEpoch how often this log was opened, this time included; already durable (raft-RC7)
+/// @param committedConfiguration the index of the latest configuration entry known to be committed,
+///   or 0 if the log has none
+/// @param bootEpoch how many times the log has been opened, including this time; already durable
+///   (raft-RC7)
 public record RecoveredLog(
     HardState hardState,
     Optional<SnapshotMarker> marker,

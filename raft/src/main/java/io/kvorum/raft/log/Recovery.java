@@ -1,4 +1,4 @@
 package io.kvorum.raft.log;
 
-/// An opened log, and what its recovery has found.
+/// An open log and the metadata recovered from it.
 public record Recovery(SegmentedLog log, RecoveredLog recovered) {}

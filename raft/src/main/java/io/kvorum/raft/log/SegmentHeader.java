@@ -5,14 +5,14 @@ import io.kvorum.raft.membership.MemberId;
 import java.nio.ByteBuffer;
 import java.util.UUID;
 
-/// The first sector of a segment (raft-W1). Decision 4 shows the layout.
+/// The first sector of a segment (raft-W1). See decision 4 for the layout.
 ///
-/// @param capacity length of the zero-filled file
-/// @param number position of the segment in the log, from 1
-/// @param previous the newest entry before this segment
-/// @param firstSequence sequence of the first frame
-/// @param syncedSequence frames up to this one were synced before the file got its name
-/// @param start where the previous segment ends, and its chain value there
+/// @param capacity the size of the preallocated file
+/// @param number the segment's position in the log, starting at 1
+/// @param previous the last entry before this segment
+/// @param firstSequence the sequence of the first frame
+/// @param syncedSequence the last frame that was synced before the file was renamed into place
+/// @param start the end offset and chained checksum of the previous segment
 record SegmentHeader(
     LogIdentity identity,
     int capacity,
@@ -27,17 +27,17 @@ record SegmentHeader(
   private static final long MAGIC = 0x4b56524146544c47L; // KVRAFTLG
   private static final int CHECKED_BYTES = 96;
 
-  /// The point where one segment ends and the next one continues.
+  /// The boundary between two consecutive segments.
   ///
-  /// @param previousEnd where the previous segment ends; its bytes from here on are unused
-  /// @param chain the chain value of the last frame before this point
+  /// @param previousEnd the end offset of the previous segment; any later bytes in it are unused
+  /// @param chain the chained checksum of the last frame before the boundary
   record Junction(int previousEnd, int chain) {
-    /// Stands before the first segment of a log.
+    /// The boundary before the first segment of a log.
     static final Junction NONE = new Junction(0, 1);
   }
 
-  /// A value that makes checksums differ between segments and between logs, so that a frame never
-  /// verifies where it does not belong.
+  /// A checksum salt specific to this segment and log, so that a misplaced frame fails
+  /// verification.
   int salt() {
     ByteBuffer seed = ByteBuffer.allocate(24);
     putUuid(seed, identity.logId());
@@ -57,10 +57,10 @@ record SegmentHeader(
     return bytes.clear();
   }
 
-  /// Reads the first [#BYTES] of the segment called `name`.
+  /// Decodes the first [#BYTES] bytes of the segment `name`.
   static SegmentHeader decode(ByteBuffer bytes, String name) throws UnusableLogException {
     if (bytes.getLong(0) != MAGIC) {
-      throw UnusableLogException.corrupt(name, "its header is not that of a segment");
+      throw UnusableLogException.corrupt(name, "invalid segment header");
     }
     int version = bytes.getInt(8);
     if (version > FORMAT_VERSION) {
@@ -71,7 +71,7 @@ record SegmentHeader(
     }
     if (bytes.getInt(CHECKED_BYTES) != Checksum.of(bytes.duplicate().limit(CHECKED_BYTES))
         || version != FORMAT_VERSION) {
-      throw UnusableLogException.corrupt(name, "the checksum of its header does not match");
+      throw UnusableLogException.corrupt(name, "header checksum mismatch");
     }
     ByteBuffer fields = bytes.duplicate().position(12);
     int capacity = fields.getInt();

@@ -3,7 +3,7 @@ package io.kvorum.raft.log;
 import java.util.HexFormat;
 import java.util.OptionalLong;
 
-/// The names of the files in a log directory. Decision 4 lists them.
+/// The file names used in a log directory. See decision 4.
 final class SegmentName {
   static final String SPARE = "spare";
   static final String BALLAST = "ballast";
@@ -21,7 +21,7 @@ final class SegmentName {
     return HEX.toHexDigits(number) + SUFFIX;
   }
 
-  /// The number in a segment's name, or nothing if the file is not a segment.
+  /// Parses the segment number from a file name; empty if the file is not a segment.
   static OptionalLong number(String name) {
     int digits = name.length() - SUFFIX.length();
     if (digits != 16 || !name.endsWith(SUFFIX)) {

@@ -4,10 +4,10 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 
-/// Reads and verifies the frames of one segment in order, through a window of bounded size.
+/// Reads and verifies the frames of one segment sequentially, using a bounded buffer.
 ///
-/// It does not judge what it finds. [TornTail] decides whether a missing or damaged frame is the
-/// end of the log, an interrupted write, or corruption.
+/// It does not interpret failures. [TornTail] decides whether a missing or invalid frame is the end
+/// of the log, a torn write, or corruption.
 final class SegmentReader implements Closeable {
   private static final int WINDOW_BYTES = 128 << 10;
 
@@ -25,20 +25,20 @@ final class SegmentReader implements Closeable {
     this.fileBytes = fileBytes;
   }
 
-  /// Opens segment `number` of `files` and checks its header.
+  /// Opens segment `number` and validates its header.
   static SegmentReader open(LogFiles files, long number) throws IOException {
     String name = SegmentName.of(number);
     LogFile file = files.openToRead(name);
     try {
       long fileBytes = file.size();
       if (fileBytes < SegmentHeader.BYTES) {
-        throw UnusableLogException.corrupt(name, "it has only " + fileBytes + " bytes");
+        throw UnusableLogException.corrupt(name, "truncated to " + fileBytes + " bytes");
       }
       ByteBuffer bytes = ByteBuffer.allocate(SegmentHeader.BYTES);
       file.readFully(bytes, 0);
       SegmentHeader header = SegmentHeader.decode(bytes.flip(), name);
       if (header.number() != number) {
-        throw UnusableLogException.corrupt(name, "it is segment " + header.number());
+        throw UnusableLogException.corrupt(name, "header has segment number " + header.number());
       }
       return new SegmentReader(file, header, fileBytes);
     } catch (IOException | RuntimeException e) {
@@ -47,13 +47,13 @@ final class SegmentReader implements Closeable {
     }
   }
 
-  /// What is found at a place where a frame may begin.
+  /// The result of reading at a possible frame boundary.
   sealed interface Found {
-    /// A frame whose checksums match.
+    /// A frame with valid checksums.
     ///
-    /// @param records a view, valid until the reader moves on
-    /// @param end offset of the next frame
-    /// @param chain the chain value in its trailer
+    /// @param records a view that is valid only until the next read
+    /// @param end the offset of the next frame
+    /// @param chain the chained checksum in the trailer
     record Frame(
         long sequence,
         long syncedSequence,
@@ -63,17 +63,17 @@ final class SegmentReader implements Closeable {
         int checksum,
         int chain)
         implements Found {
-      /// Whether this is the expected frame after one with this chain value.
+      /// Whether this frame has the expected sequence and continues the given checksum chain.
       boolean isSuccessorOf(int chainBefore, long expectedSequence) {
         return sequence == expectedSequence && chain == Checksum.chain(chainBefore, checksum);
       }
     }
 
-    /// No frame verifies here.
+    /// There is no valid frame at this offset.
     record NoFrame() implements Found {}
   }
 
-  /// Reads the frame at `offset`, if one verifies there.
+  /// Reads the frame at `offset`, if there is a valid one.
   Found at(long offset) throws IOException {
     if (offset + FrameLayout.HEADER_BYTES > fileBytes) {
       return new Found.NoFrame();
@@ -85,7 +85,7 @@ final class SegmentReader implements Closeable {
     if (head.getInt(FrameLayout.KIND_AT) != FrameLayout.KIND_BATCH) {
       throw new UnusableLogException(
           UnusableLogException.Reason.NEWER_FORMAT,
-          "%s: frame kind %d at %d is not known"
+          "%s: frame kind %d at %d is unknown"
               .formatted(name(), head.getInt(FrameLayout.KIND_AT), offset));
     }
     int payloadBytes = head.getInt(0);
@@ -110,15 +110,15 @@ final class SegmentReader implements Closeable {
         frame.getInt(trailer + Integer.BYTES));
   }
 
-  /// Whether these [FrameLayout#HEADER_BYTES] are the header of a frame, according to its own
-  /// checksum.
+  /// Whether `head` is a frame header with a valid header checksum.
   boolean isHeader(ByteBuffer head) {
     return head.getInt(0) > 0
         && head.getInt(FrameLayout.HEADER_CHECKSUM_AT)
             == Checksum.salted(salt, head.slice(0, FrameLayout.HEADER_CHECKSUM_AT));
   }
 
-  /// The bytes `[offset, offset + bytes)`, which lie in the file; valid until the next call.
+  /// Returns a view of the bytes `[offset, offset + bytes)`, which must be within the file. Valid
+  /// only until the next call.
   ByteBuffer view(long offset, int bytes) throws IOException {
     if (offset < windowAt || offset + bytes > windowAt + window.limit()) {
       load(offset, bytes);

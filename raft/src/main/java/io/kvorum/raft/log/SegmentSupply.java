@@ -5,15 +5,15 @@ import java.nio.ByteBuffer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Keeps one blank segment ready (raft-W6), and a reserve to use when the disk is full (raft-W11).
+/// Preallocates a spare segment (raft-W6) and maintains a ballast file as a reserve for when the
+/// disk is full (raft-W11).
 ///
-/// The spare segment grows in pieces while the log fills its current segment, and each piece is
-/// synced on its own. Writing a whole segment at once would occupy the disk for a quarter of a
-/// second, and the syncs of the log would have to wait for it.
+/// The spare grows in chunks as the active segment fills, and each chunk is synced separately.
+/// Writing a whole segment in one go would saturate the disk and delay the log's own syncs.
 ///
-/// The thread `log` calls [#keepPace], [#take] and [#close]. The spare grows in the background,
-/// where no segment of the log is touched. Blank files contain written zeros and not holes, so that
-/// a full disk is noticed here and not in the middle of a batch.
+/// [#keepPace], [#take] and [#close] are called on the `log` thread. Preallocation runs in the
+/// background and never touches a live segment. Files are filled with zeros rather than left
+/// sparse, so that a full disk is detected here instead of in the middle of a batch.
 final class SegmentSupply {
   private static final Logger LOG = LoggerFactory.getLogger(SegmentSupply.class);
   private static final String NEXT = "next" + SegmentName.TEMPORARY;
@@ -25,10 +25,10 @@ final class SegmentSupply {
   private final LogOptions options;
   private final BackgroundSteps growth;
 
-  /// The size to which the spare was last asked to grow.
+  /// The most recently requested size of the spare.
   private int askedBytes;
 
-  /// Whether the log waits for the spare. The rest of the spare is then written in one piece.
+  /// Whether the log is blocked waiting for the spare, in which case the rest is written in one go.
   private volatile boolean isAwaited;
 
   private volatile boolean isReserveSpent;
@@ -39,12 +39,11 @@ final class SegmentSupply {
     this.growth = new BackgroundSteps(options.background());
   }
 
-  /// A zero-filled, synced file. It becomes part of the log when it gets the name of a segment.
+  /// A zero-filled, synced file. It becomes part of the log when it is renamed to a segment name.
   record Blank(String name, LogFile file, int capacity) {}
 
-  /// Whether a spare that was found at the start can be used. It must have the size that is wanted
-  /// now, and it must be blank: a cut that was interrupted may have written a header and one small
-  /// frame to it.
+  /// Whether a spare found at startup can be reused. It must have the configured size and still be
+  /// blank; an interrupted rollover may have written a header and one small frame to it.
   static boolean isUsable(LogFile spare, LogOptions options) throws IOException {
     if (spare.size() != options.segmentBytes()) {
       return false;
@@ -54,10 +53,10 @@ final class SegmentSupply {
     return start.flip().equals(ByteBuffer.allocate(start.limit()));
   }
 
-  /// Lets the spare grow, so that it is ready when half of the current segment is written. Returns
-  /// at once.
+  /// Grows the spare so that it is complete by the time the active segment is half full. Does not
+  /// block.
   ///
-  /// @param usedShare how much of the current segment is written, from 0 to 1
+  /// @param usedShare the fraction of the active segment that is used, from 0 to 1
   void keepPace(double usedShare) {
     double wantedBytes = 2 * usedShare * options.segmentBytes();
     while (askedBytes < options.segmentBytes() && withNextPiece() <= wantedBytes) {
@@ -65,14 +64,14 @@ final class SegmentSupply {
     }
   }
 
-  /// Throws if growing the spare has failed (raft-W8).
+  /// Throws if preallocation has failed (raft-W8).
   void checkHealthy() throws IOException {
     growth.checkHealthy();
   }
 
-  /// Returns a blank file of at least `neededBytes`. The caller must give it its name in the log
-  /// before the next call. Because the log waits for this, the rest of the spare is written in one
-  /// piece.
+  /// Returns a zero-filled file of at least `neededBytes`. The caller must rename it to a segment
+  /// name before the next call. Since the log blocks on this, the rest of the spare is written in
+  /// one go.
   Blank take(long neededBytes) throws IOException {
     isAwaited = true;
     growTo(options.segmentBytes());
@@ -83,18 +82,18 @@ final class SegmentSupply {
       return fromReserve(neededBytes);
     }
     if (neededBytes > options.segmentBytes()) {
-      return make(neededBytes); // the spare stays
+      return make(neededBytes); // keep the spare for later
     }
     return new Blank(SegmentName.SPARE, files.open(SegmentName.SPARE), options.segmentBytes());
   }
 
-  /// How much space is left. Any thread.
+  /// The current free space status. Thread-safe.
   LogSpace space() throws IOException {
     boolean isLow = isReserveSpent || files.usableBytes() < options.minimumFreeBytes();
     return isLow ? LogSpace.LOW : LogSpace.AMPLE;
   }
 
-  /// Waits until nothing runs in the background. The next start deletes an incomplete spare.
+  /// Waits for background work to stop. An incomplete spare is deleted on the next startup.
   void close() {
     growth.close();
   }
@@ -108,8 +107,8 @@ final class SegmentSupply {
     growth.add(() -> grow(bytes));
   }
 
-  /// Extends the spare to this size, and gives it its name once it is complete. There is no spare
-  /// while the disk has no space for a whole one.
+  /// Extends the spare to `bytes` and renames it into place once complete. No spare is kept while
+  /// the disk lacks space for a full one.
   private void grow(int bytes) throws IOException {
     if (files.list().contains(SegmentName.SPARE)) {
       return;
@@ -134,7 +133,7 @@ final class SegmentSupply {
     }
   }
 
-  /// The size of a file, 0 if there is none.
+  /// The size of a file, or 0 if it does not exist.
   private long sizeOf(String name) throws IOException {
     if (!files.list().contains(name)) {
       return 0;
@@ -144,10 +143,10 @@ final class SegmentSupply {
     }
   }
 
-  /// Deletes the reserve, and creates a last small segment in the space that becomes free.
+  /// Deletes the ballast file and creates one last small segment in the freed space.
   private Blank fromReserve(long neededBytes) throws IOException {
     if (files.list().contains(SegmentName.BALLAST)) {
-      LOG.atError().log("the disk of the log is full, using the reserve");
+      LOG.atError().log("log disk is full, using reserved space");
       files.delete(SegmentName.BALLAST);
       files.forceDirectory();
     }
@@ -160,21 +159,21 @@ final class SegmentSupply {
     return new Blank(NEXT, makeBlank(files, NEXT, capacity), capacity);
   }
 
-  /// Creates a file of synced zeros.
+  /// Creates a zero-filled, synced file.
   static LogFile makeBlank(LogFiles files, String name, int bytes) throws IOException {
     LogFile file = files.create(name);
     fillWithZeros(file, bytes);
     return file;
   }
 
-  /// Extends a file to this size, and creates it if it is missing.
+  /// Extends a file to `bytes`, creating it if necessary.
   private void extend(String name, int bytes) throws IOException {
     try (LogFile file = files.list().contains(name) ? files.open(name) : files.create(name)) {
       fillWithZeros(file, bytes);
     }
   }
 
-  /// Appends zeros to a file until it has this size, and syncs them.
+  /// Pads a file with zeros up to `bytes` and syncs it.
   private static void fillWithZeros(LogFile file, int bytes) throws IOException {
     ByteBuffer zeros = ByteBuffer.allocateDirect(Math.min(bytes, ZEROS_BYTES));
     for (long at = file.size(); at < bytes; at += zeros.limit()) {

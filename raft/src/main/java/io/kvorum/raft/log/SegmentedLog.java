@@ -21,17 +21,17 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// The Raft log in segment files: checksummed batches, with one write and one sync for all commands
-/// that wait (raft-W1 to raft-W14). The format is decision 4.
+/// A Raft log stored as checksummed batches in segment files, with one write and one sync for all
+/// pending commands (raft-W1 to raft-W14). See decision 4 for the format.
 ///
-/// Owned by the thread `log`; any thread may call [#read] and [#space]. After a crash during
-/// [#append] the log contains the first of the commands, or none; each command is there as a whole
-/// or not at all (raft-W4).
+/// Confined to the `log` thread, except that [#read] and [#space] are thread-safe. A crash during
+/// [#append] leaves a possibly empty prefix of the commands in the log; each command is atomic
+/// (raft-W4).
 public final class SegmentedLog implements LogStore {
   private static final Logger LOG = LoggerFactory.getLogger(SegmentedLog.class);
 
-  /// Commands share a frame up to this size, because a frame has to be read as a whole to be
-  /// verified.
+  /// The maximum size of a frame shared by several commands. Bounded because a frame must be read
+  /// in full to be verified.
   private static final long SHARED_FRAME_BYTES = 1 << 20;
 
   private static final long SLOW_SYNC_NANOS = 500_000_000L; // raft-W14
@@ -48,7 +48,7 @@ public final class SegmentedLog implements LogStore {
   private final EntryIndex index;
   private ActiveSegment active;
 
-  /// Whether the last frame is a close frame, after which nothing was appended.
+  /// Whether the last frame in the log is a clean-close frame.
   private boolean isMarkedClosed;
 
   private @Nullable Throwable poison;
@@ -73,10 +73,10 @@ public final class SegmentedLog implements LogStore {
     index.publish(contents.firstIndex(), contents.last().index());
   }
 
-  /// Creates a log that begins after `founding` (raft-M14), the configuration and empty state from
-  /// which all founding members start. The log is durable on return; call [#open] to use it.
+  /// Creates a log that starts after `founding`, the configuration and empty state shared by all
+  /// initial members (raft-M14). The log is durable on return; call [#open] to use it.
   ///
-  /// @throws UnusableLogException if there is a log already
+  /// @throws UnusableLogException if a log already exists
   public static void create(
       LogFiles files, LogIdentity identity, LogOptions options, SnapshotMarker founding)
       throws IOException {
@@ -86,12 +86,12 @@ public final class SegmentedLog implements LogStore {
     }
   }
 
-  /// Recovers an existing log, and locks it until [#close]. On return its contents are durable, and
-  /// so is the epoch of this boot (raft-RC7).
+  /// Recovers an existing log and locks it until [#close]. On return, both its contents and the new
+  /// boot epoch are durable (raft-RC7).
   ///
-  /// @param storeAppliedIndex returns the index that the state store has durably applied. It is
-  ///   called after the segments were read, so that the store can be opened at the same time
-  /// @throws UnusableLogException if the log must not be used; its segments are unchanged
+  /// @param storeAppliedIndex supplies the state store's durable applied index. Called after the
+  ///   segments have been read, so that the store can be opened concurrently
+  /// @throws UnusableLogException if the log cannot be used; its segments are left unchanged
   public static Recovery open(
       LogFiles files, LogIdentity identity, LogOptions options, LongSupplier storeAppliedIndex)
       throws IOException {
@@ -146,7 +146,7 @@ public final class SegmentedLog implements LogStore {
       return new EntryReader(files, view).read(fromIndex, toIndexExclusive, maxBytes);
     } catch (DroppedEntriesException e) {
       if (e.getCause() instanceof NoSuchFileException missing
-          && index.view().firstIndex() == view.firstIndex()) { // nothing was dropped meanwhile
+          && index.view().firstIndex() == view.firstIndex()) { // no concurrent drop
         throw UnusableLogException.corrupt(
             String.valueOf(missing.getFile()), "the segment is missing");
       }
@@ -162,7 +162,7 @@ public final class SegmentedLog implements LogStore {
     try {
       if (active.isUnsynced()) {
         write(active);
-        sync(); // the marker counts only once it is durable
+        sync(); // the marker must be durable first
       }
       while (segments.size() > 1 && second().previous().index() <= limit) {
         dropFirstSegment();
@@ -173,14 +173,13 @@ public final class SegmentedLog implements LogStore {
     }
   }
 
-  /// How much space the disk has left for this log. Any thread.
+  /// The free space status of the log's disk. Thread-safe.
   public LogSpace space() throws IOException {
     return supply.space();
   }
 
-  /// Marks the end of the log as intended and makes that durable (raft-W13), unless a failure has
-  /// ended all writing. A second call does nothing; any thread may make it after the first call has
-  /// returned.
+  /// Durably records a clean shutdown (raft-W13), unless the log has failed. Idempotent: once the
+  /// first call has returned, further calls from any thread have no effect.
   @Override
   public void close() throws IOException {
     if (isClosed) {
@@ -206,7 +205,7 @@ public final class SegmentedLog implements LogStore {
 
   private void putCleanClose(ActiveSegment closing) throws IOException {
     if (!closing.hasRoomFor(FrameLayout.frameBytes(RecordCodec.HEAD_BYTES))) {
-      return; // everything is synced; the next start only has to rewrite the last frame
+      return; // already synced; recovery only has to rewrite the last frame
     }
     RecordCodec.putCleanClose(closing.startFrame(RecordCodec.HEAD_BYTES));
     closing.finishFrame();
@@ -214,8 +213,8 @@ public final class SegmentedLog implements LogStore {
     sync();
   }
 
-  /// Returns the end of the commands that share a frame with the one at `start`: as many as fit. A
-  /// command that truncates the log or contains a marker always begins a frame.
+  /// Returns the exclusive end of the run of commands that fit in one frame starting at `start`. A
+  /// command that truncates the log or contains a marker always starts a new frame.
   private int endOfFrame(List<Persist> commands, int start) {
     long last = contents.last().index();
     long bytes = 0;
@@ -323,11 +322,12 @@ public final class SegmentedLog implements LogStore {
     long nanos = options.nanoClock().getAsLong() - start;
     options.listener().synced(nanos);
     if (nanos > SLOW_SYNC_NANOS) {
-      LOG.atWarn().addKeyValue("millis", nanos / 1_000_000).log("slow sync of the log");
+      LOG.atWarn().addKeyValue("millis", nanos / 1_000_000).log("slow log fsync");
     }
   }
 
-  /// Starts a new segment, which begins with a synced frame of its own (decision 4, *Cut*).
+  /// Rolls over to a new segment, which starts with its own synced opening frame (decision 4,
+  /// *Cut*).
   private void cut(long neededBytes) throws IOException {
     write(active);
     if (active.isUnsynced()) {
@@ -358,10 +358,10 @@ public final class SegmentedLog implements LogStore {
     return all.next();
   }
 
-  /// Drops the first segment. Its file is deleted in the background, because this can take a file
-  /// system a tenth of a second. Files are deleted one at a time, oldest first, each durably: a gap
-  /// among the segments would count as corruption. If a crash prevents a deletion, the log begins
-  /// with that segment again.
+  /// Drops the first segment. The file is deleted in the background because deletion can be slow.
+  /// Files are deleted durably, one at a time and oldest first, since a gap between segments would
+  /// be treated as corruption. If a crash preempts a deletion, the segment is simply part of the
+  /// log again after recovery.
   private void dropFirstSegment() {
     EntryId before = second().previous();
     long number = segments.removeFirst().number();

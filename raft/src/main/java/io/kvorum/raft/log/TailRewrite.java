@@ -6,13 +6,13 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
 
-/// Writes the end of the log again, into a new segment that is synced before it gets its name
-/// (raft-W9). This is needed because frames that are found after a crash may exist in the page
-/// cache only, and syncing the old file again could report success without writing them.
+/// Rewrites the log's tail into a new segment that is synced before it is renamed into place
+/// (raft-W9). Frames found after a crash might exist only in the page cache, and another fsync of
+/// the old file could report success without writing them.
 ///
-/// A short last segment is rewritten as a whole and replaced by a rename, so that repeated crashes
-/// leave one small segment. A long one is cut where its first unsynced frame begins; the header of
-/// the new segment names that place.
+/// A short last segment is rewritten in full and replaced by a rename, so repeated crashes leave
+/// only one small segment. A long one is cut at its first unsynced frame, and the new segment's
+/// header records that offset.
 final class TailRewrite {
   private static final String TEMPORARY = "rewrite" + SegmentName.TEMPORARY;
 
@@ -74,7 +74,7 @@ final class TailRewrite {
       segment.publish(files, TEMPORARY);
     }
     try (LogFile shortened = files.open(SegmentName.of(old.number()))) {
-      shortened.truncate(junction); // frees space that will never be used
+      shortened.truncate(junction); // reclaims the unused space
     }
   }
 
@@ -90,7 +90,7 @@ final class TailRewrite {
       while (at < scan.end().offset()) {
         if (!(reader.at(at) instanceof Found.Frame frame)) {
           throw UnusableLogException.corrupt(
-              reader.name() + " at " + at, "it changed while it was read");
+              reader.name() + " at " + at, "the segment changed while being read");
         }
         ByteBuffer records = target.startFrame(frame.payloadBytes());
         records.put(frame.records());

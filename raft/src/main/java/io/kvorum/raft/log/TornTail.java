@@ -4,14 +4,14 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
 
-/// Decides what follows the last valid frame of the last segment (raft-W10): nothing, the remains
-/// of an interrupted write, or damage to bytes that had been durable.
+/// Classifies the bytes after the last valid frame of the last segment (raft-W10) as empty, a torn
+/// write, or corruption of previously durable data.
 ///
-/// A disk writes a sector of 512 bytes as a whole or not at all, and sectors in any order; a killed
-/// process may have written any number of bytes. An interrupted write therefore leaves a frame that
-/// lacks its end or a sector, and the missing part reads as the zeros of the preallocated file. A
-/// frame that has all its sectors and still does not verify was damaged later. The same is true of
-/// a frame that a later one names as synced.
+/// A disk writes each 512-byte sector atomically but in any order, and a killed process may have
+/// written any number of bytes. A torn write therefore leaves a frame that is missing its end or a
+/// whole sector, and the missing range reads as the zeros of the preallocated file. A frame that
+/// has all its sectors but fails verification was corrupted afterward, as was one that a later
+/// frame records as synced.
 final class TornTail {
   private static final int COPIES_KEPT = 8;
 
@@ -19,16 +19,16 @@ final class TornTail {
   private final long offset;
   private final long missingSequence;
 
-  /// No frame with the sequence `missingSequence` verifies at `offset`.
+  /// Inspects the tail at `offset`, where no valid frame with sequence `missingSequence` was found.
   TornTail(SegmentReader reader, long offset, long missingSequence) {
     this.reader = reader;
     this.offset = offset;
     this.missingSequence = missingSequence;
   }
 
-  /// Returns the end of the remains of an interrupted write; `offset` if there are none.
+  /// Returns the end offset of the torn write, or `offset` if there is none.
   ///
-  /// @throws UnusableLogException if durable bytes are damaged
+  /// @throws UnusableLogException if durable data is corrupt
   long judge() throws IOException {
     if (missingSequence <= reader.header().syncedSequence()) {
       throw damaged("batch " + missingSequence + " was synced, but is missing");
@@ -41,7 +41,7 @@ final class TornTail {
     return end;
   }
 
-  /// Keeps a durable copy of `[offset, end)`, so that an operator can look at what was cut off.
+  /// Saves a durable copy of `[offset, end)` so that an operator can inspect the truncated bytes.
   void copyTo(LogFiles files, long end) throws IOException {
     String name = SegmentName.torn(reader.header().number(), offset);
     List<String> copies =
@@ -78,8 +78,8 @@ final class TornTail {
     return end;
   }
 
-  /// raft-W10 (a): refuses the log if a later frame is valid and says that the missing one had been
-  /// synced. A clean close is such a frame, because everything is synced before it is written.
+  /// raft-W10 (a): fails if a later valid frame records the missing one as synced. This includes a
+  /// clean-close frame, which is written only after everything else is synced.
   private void refuseIfSynced(long end) throws IOException {
     for (long at = offset + FrameLayout.ALIGNMENT;
         at + FrameLayout.HEADER_BYTES <= end;
@@ -88,13 +88,13 @@ final class TornTail {
           && reader.at(at) instanceof SegmentReader.Found.Frame later
           && later.syncedSequence() >= missingSequence) {
         throw damaged(
-            "batch %d is damaged, and batch %d says that it was synced"
+            "batch %d is damaged, but batch %d records it as synced"
                 .formatted(missingSequence, later.sequence()));
       }
     }
   }
 
-  /// raft-W10 (b) and (c): refuses the log unless the frame lacks a part, as after an interrupted
+  /// raft-W10 (b) and (c): fails unless part of the frame is missing, as it would be after a torn
   /// write.
   private void refuseUnlessInterrupted(long end) throws IOException {
     long firstShareEnd = Math.min(sectorEnd(offset), reader.fileBytes());

@@ -2,7 +2,8 @@ package io.kvorum.raft.log;
 
 import java.io.IOException;
 
-/// The log on disk cannot be used. Nothing was changed, and an operator has to decide what to do.
+/// Thrown when the on-disk log cannot be used. The log is left unmodified, and operator
+/// intervention is required.
 public final class UnusableLogException extends IOException {
   private final Reason reason;
 
@@ -16,33 +17,32 @@ public final class UnusableLogException extends IOException {
     this.reason = reason;
   }
 
-  /// Bytes that were durable are damaged. The member has to be replaced.
+  /// Reports corruption of durable data. The member must be replaced.
   static UnusableLogException corrupt(String where, String what) {
     return new UnusableLogException(
         Reason.CORRUPT,
-        "the log is damaged: %s: %s; remove this member and add it anew".formatted(where, what));
+        "the log is damaged: %s: %s; remove this member and add it again".formatted(where, what));
   }
 
   public Reason reason() {
     return reason;
   }
 
-  /// Why the log is refused.
+  /// Why the log cannot be used.
   public enum Reason {
-    /// Another process, or another open log of this one, uses the directory.
+    /// The directory is locked by another process or by another open log in this process.
     LOCKED,
-    /// The directory holds no log.
+    /// The directory contains no log.
     MISSING,
-    /// A log is to be created where one exists already.
+    /// A log cannot be created because one already exists.
     EXISTS,
     /// The log belongs to another cluster, member or store.
     FOREIGN,
-    /// A later version of this program wrote it.
+    /// The log was written by a newer version.
     NEWER_FORMAT,
-    /// Bytes that had been made durable are damaged or gone.
+    /// Previously durable data is corrupt or missing.
     CORRUPT,
-    /// The log does not connect to the state store: entries between them, or committed ones, are
-    /// gone.
+    /// Committed entries, or entries between the state store and the start of the log, are missing.
     GAP
   }
 }

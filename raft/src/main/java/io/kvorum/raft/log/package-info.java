@@ -1,13 +1,13 @@
-/// The Raft log on disk: segment files, their recovery, and the thread `log` that writes them.
+/// The on-disk Raft log: segment files, crash recovery, and the `log` writer thread.
 ///
-/// The format is decision 4 (`docs/decisions/0004-raft-log-format.md`); the rules raft-W1 to
-/// raft-W14 cited here are the contract of spec/raft.md §3. The thread `log` owns everything that
-/// writes, through [io.kvorum.raft.log.LogWriter]; any thread may call
-/// [io.kvorum.raft.log.LogStore#read]. All disk access goes through [io.kvorum.raft.log.LogFiles],
-/// so that tests can simulate torn, lost and failed writes.
+/// The format is specified in decision 4 (`docs/decisions/0004-raft-log-format.md`), and rules
+/// raft-W1 to raft-W14 in spec/raft.md §3. All writes run on the `log` thread, through
+/// [io.kvorum.raft.log.LogWriter]; [io.kvorum.raft.log.LogStore#read] is thread-safe. All disk
+/// access goes through [io.kvorum.raft.log.LogFiles] so that tests can simulate torn, lost and
+/// failed writes.
 ///
-/// Depends on the values of `io.kvorum.raft` and `io.kvorum.raft.membership`, never on the core.
-/// Start reading at [io.kvorum.raft.log.SegmentedLog], then `LogRecovery`.
+/// Depends on the value types in `io.kvorum.raft` and `io.kvorum.raft.membership`, but not on the
+/// core. Start reading at [io.kvorum.raft.log.SegmentedLog], then `LogRecovery`.
 @NullMarked
 package io.kvorum.raft.log;
 

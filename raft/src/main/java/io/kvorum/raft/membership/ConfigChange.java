@@ -2,7 +2,7 @@ package io.kvorum.raft.membership;
 
 import java.util.List;
 
-/// A requested change of the group's members.
+/// A requested membership change.
 public sealed interface ConfigChange {
   /// Adds, promotes, demotes or removes members. The change takes effect directly if at most one
   /// voter differs, and through a joint configuration otherwise (raft-M4).
@@ -15,7 +15,7 @@ public sealed interface ConfigChange {
   /// Leaves the joint configuration.
   record LeaveJoint() implements ConfigChange {}
 
-  /// The change of a single member.
+  /// A change to a single member.
   sealed interface Step {
     MemberId member();
 
@@ -27,13 +27,13 @@ public sealed interface ConfigChange {
     record Remove(MemberId member) implements Step {}
   }
 
-  /// How the group gets from the old configuration to the new one.
+  /// How the group transitions from the old configuration to the new one.
   enum Transition {
     /// Directly if at most one voter differs, otherwise as [#JOINT_AUTOMATIC].
     AUTOMATIC,
-    /// Through a joint configuration, which the leader leaves by itself once it is applied.
+    /// Through a joint configuration, which the leader leaves automatically once it is applied.
     JOINT_AUTOMATIC,
-    /// Through a joint configuration, which ends with an explicit [LeaveJoint].
+    /// Through a joint configuration, which requires an explicit [LeaveJoint].
     JOINT_EXPLICIT
   }
 }

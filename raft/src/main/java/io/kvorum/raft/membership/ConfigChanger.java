@@ -10,8 +10,8 @@ import java.util.NavigableSet;
 import java.util.Set;
 import java.util.TreeSet;
 
-/// Derives the next configuration from a change, or says why the change is illegal (raft-M1 to
-/// raft-M6). The same configuration and change give the same result on every member.
+/// Validates a membership change and computes the resulting configuration (raft-M1 to raft-M6).
+/// Deterministic: every member gets the same result from the same inputs.
 public final class ConfigChanger {
   private ConfigChanger() {}
 
@@ -24,7 +24,7 @@ public final class ConfigChanger {
 
   /// Why a change is illegal.
   public enum Reason {
-    /// A joint configuration can only be left.
+    /// The only change allowed in a joint configuration is leaving it.
     ALREADY_JOINT,
     /// There is no joint configuration to leave.
     NOT_JOINT,
@@ -78,8 +78,8 @@ public final class ConfigChanger {
     return transition == Transition.AUTOMATIC && added.size() + removed.size() <= 1;
   }
 
-  /// Until the joint configuration is left, a demoted voter keeps its vote in the outgoing half and
-  /// is not yet a learner.
+  /// A demoted voter keeps its vote in the outgoing configuration and becomes a learner only when
+  /// the joint configuration is left.
   private static Configuration joint(
       Configuration from,
       NavigableSet<MemberId> voters,

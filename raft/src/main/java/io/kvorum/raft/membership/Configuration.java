@@ -7,16 +7,15 @@ import java.util.List;
 import java.util.NavigableSet;
 import java.util.TreeSet;
 
-/// Which members vote and which only learn, at one index of the log (raft-M1).
+/// The voters and learners of the group at a given log index (raft-M1).
 ///
-/// `outgoing` is empty except in a joint configuration, where elections and commits need a majority
-/// of `voters` and a majority of `outgoing` (Raft §6). A voter that a joint configuration demotes
-/// still votes in `outgoing`; it is listed in `learnersNext`, and becomes a learner when the joint
-/// configuration is left (raft-M6). `autoLeave` tells the leader to leave the joint configuration
-/// by itself.
+/// `outgoing` is non-empty only in a joint configuration, where elections and commits require
+/// separate majorities of `voters` and `outgoing` (Raft §6). A voter being demoted still votes in
+/// `outgoing`; it is listed in `learnersNext` and becomes a learner when the joint configuration is
+/// left (raft-M6). `autoLeave` makes the leader leave the joint configuration automatically.
 ///
-/// Only a member that does not know its group yet has the empty configuration. It cannot campaign,
-/// and there is no quorum.
+/// The configuration is empty only on a member that has not yet learned its group's membership.
+/// Such a member has no quorum and cannot campaign.
 public record Configuration(
     NavigableSet<MemberId> voters,
     NavigableSet<MemberId> outgoing,
@@ -48,12 +47,12 @@ public record Configuration(
         !outgoing.isEmpty() || !autoLeave, "only a joint configuration can be left automatically");
   }
 
-  /// The ordinary configuration of these voters, without learners.
+  /// Returns a non-joint configuration with the given voters and no learners.
   public static Configuration ofVoters(Collection<MemberId> voters) {
     return of(voters, List.of());
   }
 
-  /// The ordinary configuration of these voters and learners.
+  /// Returns a non-joint configuration with the given voters and learners.
   public static Configuration of(Collection<MemberId> voters, Collection<MemberId> learners) {
     NavigableSet<MemberId> none = Collections.emptyNavigableSet();
     return new Configuration(new TreeSet<>(voters), none, new TreeSet<>(learners), none, false);
@@ -67,7 +66,7 @@ public record Configuration(
     return !outgoing.isEmpty();
   }
 
-  /// Whether `member` votes in either half.
+  /// Whether `member` is an incoming or outgoing voter.
   public boolean isVoter(MemberId member) {
     return voters.contains(member) || outgoing.contains(member);
   }
@@ -76,14 +75,14 @@ public record Configuration(
     return learners.contains(member);
   }
 
-  /// Whether `member` is the only voter, so that commits and reads need nobody else.
+  /// Whether `member` is the only voter, in which case commits and reads involve no other member.
   public boolean isLoneVoter(MemberId member) {
     return voters.size() == 1
         && voters.contains(member)
         && (outgoing.isEmpty() || (outgoing.size() == 1 && outgoing.contains(member)));
   }
 
-  /// Voters of both halves and learners, in id order.
+  /// All voters (incoming and outgoing) and learners, in id order.
   public NavigableSet<MemberId> members() {
     NavigableSet<MemberId> members = new TreeSet<>(voters);
     members.addAll(outgoing);

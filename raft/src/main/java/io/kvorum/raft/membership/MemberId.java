@@ -1,14 +1,13 @@
 package io.kvorum.raft.membership;
 
-/// The identity of a member for its whole life, an unsigned number. The id of a removed member is
-/// never used again.
+/// A member's permanent id, an unsigned number. The id of a removed member is never reused.
 public record MemberId(long value) implements Comparable<MemberId> {
   @Override
   public int compareTo(MemberId other) {
     return Long.compareUnsigned(value, other.value);
   }
 
-  /// Lower-case hexadecimal without padding, as etcd shows ids.
+  /// Formats the id as unpadded lowercase hexadecimal, as etcd does.
   @Override
   public String toString() {
     return Long.toHexString(value);

@@ -1,9 +1,9 @@
-/// The members of a group: their ids, the configurations, and the legal changes between these (Raft
-/// §6, thesis §4). A configuration is an immutable value; a change is checked, and gives a new
+/// Group membership: member ids, configurations, and the valid transitions between them (Raft §6,
+/// thesis §4). Configurations are immutable; applying a change validates it and returns a new
 /// configuration.
 ///
-/// Pure: no thread, clock, IO, logger or randomness. Depends on `io.kvorum.invariant` only. Start
-/// reading at [io.kvorum.raft.membership.Configuration].
+/// This package is pure: no threads, clocks, I/O, logging or randomness. It depends only on
+/// `io.kvorum.invariant`. Start reading at [io.kvorum.raft.membership.Configuration].
 @NullMarked
 package io.kvorum.raft.membership;
 

@@ -6,25 +6,25 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// The inbox of the thread `raft`. Any number of producers add inputs. One consumer takes all of
-/// them at once, and sleeps while there are none.
+/// The multi-producer, single-consumer input queue of the `raft` thread. The consumer drains all
+/// inputs in one batch and parks while the queue is empty.
 ///
-/// The inputs form a linked stack, and adding one takes a single compare-and-set. The consumer
-/// replaces the stack by an empty one and reverses it. Every node contains the totals of the nodes
-/// below it, so the limits are exact without another shared counter.
+/// Inputs are pushed onto a linked stack with a single compare-and-set. The consumer swaps in an
+/// empty stack and reverses the old one. Each node carries the running totals of the nodes below
+/// it, so the limits are exact without a second shared counter.
 ///
-/// Before the consumer sleeps, it replaces the empty stack by a marker. Only the producer that adds
-/// the first input above the marker has to wake it. A producer that is about to add more inputs may
-/// let the consumer sleep on: it flags its node, and the next producer wakes the consumer.
-@SuppressWarnings("ReferenceEquality") // a node is its own identity
+/// Before parking, the consumer replaces the empty stack with a sentinel, so only the first
+/// producer to push onto it has to unpark the consumer. A producer that is about to add more inputs
+/// can defer the wakeup by flagging its node, in which case the next producer wakes the consumer.
+@SuppressWarnings("ReferenceEquality") // nodes are compared by identity
 final class Inbox {
   private static final class Node {
     final Input input;
-    // Null at the end of the chain. An Optional would cost one more object per input.
+    // Null at the end of the list. An Optional would cost an extra allocation per input.
     @Nullable Node next;
     int entries;
     long bytes;
-    boolean asleep; // the consumer sleeps, and nobody has woken it since
+    boolean asleep; // the consumer is parked and has not been woken yet
 
     Node(Input input) {
       this.input = input;
@@ -48,20 +48,20 @@ final class Inbox {
     this.maxBytes = maxBytes;
   }
 
-  /// Makes the calling thread the consumer.
+  /// Registers the calling thread as the consumer.
   void attach() {
     consumer = Thread.currentThread();
   }
 
-  /// Whether a new input wakes a consumer that sleeps.
+  /// When a new input wakes a parked consumer.
   enum Wake {
     NOW,
     /// The caller will call [#wakeIfAsleep].
     LATER
   }
 
-  /// Adds an input. Returns false if too much waits already. The last input may exceed the limits,
-  /// so that every input fits an empty inbox.
+  /// Adds an input, or returns false if the inbox is full. The last input can exceed the limits, so
+  /// an empty inbox accepts an input of any size.
   boolean offer(Input input, int payloadBytes, Wake wake) {
     Node node = new Node(input);
     while (true) {
@@ -75,8 +75,8 @@ final class Inbox {
     }
   }
 
-  /// Adds an input that must never be lost. There are never many of these: at most one for each
-  /// write or batch of entries that is in progress.
+  /// Adds an input that must not be dropped, bypassing the limits. There is at most one such input
+  /// per in-flight write or batch of entries.
   void put(Input input) {
     Node node = new Node(input);
     while (!push(node, top.get(), 0, 0, Wake.NOW)) {
@@ -98,7 +98,7 @@ final class Inbox {
     return true;
   }
 
-  /// Wakes the consumer if it sleeps although an input was added with [Wake#LATER].
+  /// Wakes the consumer if it is still parked after an input was added with [Wake#LATER].
   void wakeIfAsleep() {
     Node newest = top.get();
     if (newest != SLEEPING && newest.asleep) {
@@ -106,12 +106,12 @@ final class Inbox {
     }
   }
 
-  /// Wakes the consumer. If it does not sleep now, its next sleep ends at once.
+  /// Wakes the consumer. If it is not parked, its next wait returns immediately.
   void wake() {
     LockSupport.unpark(consumer);
   }
 
-  /// Passes all waiting inputs to `receiver`, oldest first. Consumer only.
+  /// Passes all queued inputs to `receiver` in FIFO order. Must be called by the consumer thread.
   void drain(Consumer<Input> receiver) {
     Node node = reverse(top.getAndSet(EMPTY));
     while (node != null) {
@@ -120,7 +120,8 @@ final class Inbox {
     }
   }
 
-  /// Sleeps until an input is added or `nanos` have passed; may also end early. Consumer only.
+  /// Parks until an input is added or `nanos` elapse; can return spuriously. Must be called by the
+  /// consumer thread.
   void await(long nanos) {
     if (top.compareAndSet(EMPTY, SLEEPING)) {
       LockSupport.parkNanos(this, nanos);

@@ -5,28 +5,28 @@ import io.kvorum.raft.membership.ConfigChange;
 import io.kvorum.raft.membership.MemberId;
 import java.util.Map;
 
-/// What only a leader can do, asked of a member that leads as far as it knows. Any thread; nothing
-/// here waits.
+/// Leader-only operations, for use on a member that believes it is the leader. All methods are
+/// thread-safe and non-blocking.
 public interface Leadership {
-  /// What the member was a moment ago.
+  /// The most recently published status.
   RaftStatus status();
 
-  /// Up to where the other members hold this leader's log, as of the last tick; empty on a member
-  /// that does not lead.
+  /// The match index of each follower as of the last tick; empty unless this member is the leader.
   Map<MemberId, Long> matchedIndexes();
 
   /// Whether `member` has reported a stalled disk to this leader, as of the last tick (raft-H5).
   boolean isDiskStalled(MemberId member);
 
-  /// Proposes a membership change; `payload` is its encoding for the entry. A refusal under `token`
-  /// means that it is in no log.
+  /// Proposes a membership change; `payload` is its log encoding. A rejection for `token` means
+  /// that the change was not appended to any log.
   ///
-  /// @return false if too much waits already: the change is in no log
+  /// @return false if the inbox is full, in which case the change was not proposed
   boolean proposeChange(long token, ConfigChange change, ByteString payload);
 
-  /// Asks for `target` to lead. A refusal under `token` follows if it cannot; the status shows the
-  /// success, and its absence for an election timeout the failure (raft-L4).
+  /// Requests a leadership transfer to `target`. An invalid request results in a rejection for
+  /// `token`. Otherwise the status reflects a successful transfer, and the transfer has failed if
+  /// it does not change within an election timeout (raft-L4).
   ///
-  /// @return false if too much waits already
+  /// @return false if the inbox is full
   boolean transferLeadership(long token, MemberId target);
 }

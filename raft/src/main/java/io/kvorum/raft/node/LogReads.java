@@ -13,8 +13,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
-/// The thread `log-reads`: reads entries that slow followers need and that are no longer in memory.
-/// The core asks for at most one read per follower at a time.
+/// Reads evicted entries from disk for slow followers, on the `log-reads` thread. The core has at
+/// most one read outstanding per follower.
 final class LogReads implements AutoCloseable {
   private static final long IDLE_SECONDS = 30;
 
@@ -24,8 +24,8 @@ final class LogReads implements AutoCloseable {
   private final ExecutorService executor;
   private volatile boolean isClosing;
 
-  /// @param receiver is told of every read; without entries if the log has dropped them
-  /// @param failed is told if the log cannot be read
+  /// @param receiver receives the result of each read, which is empty if the entries were dropped
+  /// @param failed called if the log cannot be read
   LogReads(LogStore log, BiConsumer<LogRead, List<Entry>> receiver, Consumer<Throwable> failed) {
     this.log = log;
     this.receiver = receiver;
@@ -59,8 +59,8 @@ final class LogReads implements AutoCloseable {
     }
   }
 
-  /// Waits for the current read, and cancels those that wait. It does not interrupt a read, because
-  /// that would look like a disk that fails.
+  /// Waits for the current read and cancels the queued ones. The read is not interrupted, because
+  /// that would look like a disk failure.
   @Override
   public void close() {
     isClosing = true;

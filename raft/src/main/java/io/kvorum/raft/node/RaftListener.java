@@ -7,44 +7,45 @@ import io.kvorum.raft.Ready.SnapshotWanted;
 import io.kvorum.raft.SnapshotMarker;
 import java.util.List;
 
-/// What a [RaftNode] reports to its member. Only the thread `raft` calls this, except [#failed],
-/// which any thread may call. The methods must not block, because the next batch waits meanwhile.
+/// Receives events from a [RaftNode]. All methods are called on the `raft` thread except [#failed],
+/// which can be called on any thread. They must not block, since that would delay the next batch.
 public interface RaftListener {
-  /// Entries to apply, in index order. Each is reported once per boot, and is durable on this
-  /// member. The empty first entry of a leader is included. `RaftOptions.Limits` limits the payload
-  /// that is reported and not yet applied.
+  /// Delivers entries to apply, in index order, including each leader's initial no-op entry. Every
+  /// entry is delivered once per boot and is durable locally. `RaftOptions.Limits` bounds the
+  /// payload that has been delivered but not yet applied.
   void committed(List<Entry> entries);
 
-  /// The state machine must install the snapshot that ends with the entry of `marker`, after the
-  /// entries that were committed before. The snapshot's files are durable on this member. Its index
-  /// must then be reported as applied; no entries are committed until that has happened. Another
-  /// call may follow before that, and replaces this one.
+  /// Instructs the state machine to install the snapshot identified by `marker`, after applying the
+  /// entries already delivered. The snapshot files are durable locally. No further entries are
+  /// delivered until the snapshot's index is reported as applied. A later call made before then
+  /// supersedes this one.
   void install(SnapshotMarker marker);
 
-  /// A member needs entries that the log has dropped. The answer is [RaftNode#snapshotReady], once
-  /// there is a snapshot; without an answer, the request is repeated after a while.
+  /// Called when a follower needs entries that were dropped from the log. Respond with
+  /// [RaftNode#snapshotReady] once a snapshot is available; otherwise the request is repeated
+  /// later.
   void snapshotWanted(SnapshotWanted wanted);
 
-  /// The snapshot that was reported as ready must be streamed to the receiver of the envelope,
-  /// followed by the envelope. The answer is [RaftNode#snapshotSent]. It must always come, because
-  /// nothing else is sent to that member before it.
+  /// Instructs the listener to stream the ready snapshot to the envelope's recipient, followed by
+  /// the envelope itself. The listener must always call [RaftNode#snapshotSent] afterward, because
+  /// nothing else is sent to that member until it does.
   void snapshotOffered(Envelope offer);
 
-  /// The read may run once everything up to `index` is applied.
+  /// The read can be served once everything up to `index` is applied.
   void readIndexReady(long token, long index);
 
-  /// The leadership was not confirmed. The read may be asked for again, under a new token.
+  /// Leadership could not be confirmed. The read can be retried with a new token.
   void readIndexAborted(long token);
 
-  /// The proposal is in no log and never will be.
+  /// The proposal was not appended to any log and never will be.
   void proposalRefused(long token, ProposalRefusal refusal);
 
-  /// The role, the term or the leader has changed.
+  /// Called when the role, term or leader changes.
   void statusChanged(RaftStatus status);
 
-  /// This member leads, and sends its heartbeats this much later than it should.
+  /// Called on the leader when its heartbeats are sent `nanos` late.
   default void heartbeatDelayed(long nanos) {}
 
-  /// The member can no longer keep its promises and must halt. Reported once, as the last event.
+  /// Called on a fatal error, after which the member must halt. Called once, as the last event.
   void failed(Throwable cause);
 }

@@ -33,17 +33,17 @@ import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/// Runs Raft for one member: the thread `raft` around a [RaftCore].
+/// Runs a member's [RaftCore] on the `raft` thread.
 ///
-/// The thread takes all inputs from its inbox at once, passes them to the core, and carries out
-/// what the core returns. Everything that was taken together is written with one storage command.
-/// While the disk is busy, the next inputs collect, so batches grow with the load (raft-R11). The
-/// thread waits only for its inbox and the next tick, never for the disk or the applier.
+/// The thread drains its inbox, feeds the inputs to the core, and performs the resulting work.
+/// Inputs drained together are written with one storage command. More inputs accumulate while the
+/// disk is busy, so batches grow with load (raft-R11). The thread blocks only on its inbox or the
+/// next tick, never on the disk or the applier.
 ///
-/// Any thread may call these methods, also before [#start]. Inputs that arrive before the start
-/// wait for the thread, and the status names no leader until then.
+/// All methods are thread-safe and can be called before [#start]. Inputs submitted before then are
+/// queued, and the status reports no leader.
 public final class RaftNode implements Leadership, SnapshotSender.Reports, AutoCloseable {
-  /// Unlimited here, because `RaftOptions.Limits` bounds what the core writes at one time.
+  /// The writer's queue is unbounded because `RaftOptions.Limits` already bounds in-flight writes.
   private static final LogWriter.Limits CORE_BOUNDS_WRITES =
       new LogWriter.Limits(Long.MAX_VALUE, Long.MAX_VALUE);
 
@@ -54,16 +54,16 @@ public final class RaftNode implements Leadership, SnapshotSender.Reports, AutoC
   private final Inbox inbox;
   private volatile boolean isClosing;
   private volatile RaftStatus status;
-  private volatile Map<MemberId, PeerProgress> progress = Map.of(); // never changed, only replaced
+  private volatile Map<MemberId, PeerProgress> progress = Map.of(); // replaced, never mutated
   private volatile long diskLatencyTicks;
-  private volatile @Nullable Loop loop; // since the start
+  private volatile @Nullable Loop loop; // null until start()
 
-  /// Creates a node that does nothing before [#start]. It need not be closed if it was never
-  /// started.
+  /// Creates a node, which is inactive until [#start]. A node that was never started does not need
+  /// to be closed.
   ///
-  /// @param recovered what opening `log` has found
-  /// @param random draws election timeouts
-  /// @throws StartRefused if log and state contradict each other
+  /// @param recovered the metadata recovered when `log` was opened
+  /// @param random used to randomize election timeouts
+  /// @throws StartRefused if the log and the applied state are inconsistent
   public RaftNode(
       RaftNodeOptions options,
       LogStore log,
@@ -81,42 +81,42 @@ public final class RaftNode implements Leadership, SnapshotSender.Reports, AutoC
     this.status = statusNow(core.roleNow());
   }
 
-  /// Starts the thread `raft`. May be called once. The node owns its log from here on, and closes
-  /// it.
+  /// Starts the `raft` thread. Can be called only once. The node takes ownership of the log and is
+  /// responsible for closing it.
   ///
-  /// @param listener may be called before this returns
-  /// @param peers where messages go
+  /// @param listener can be called before this method returns
+  /// @param peers the transport for outgoing messages
   public void start(RaftListener listener, RaftPeers peers) {
-    Invariant.check(loop == null, "the thread raft was started before");
+    Invariant.check(loop == null, "the raft thread is already started");
     Loop started = new Loop(listener, peers);
     loop = started;
     started.thread.start();
   }
 
-  /// Proposes a command. If the listener gets a refusal for `token`, the command is in no log.
-  /// Otherwise the listener may get its committed entry later, or it never learns the outcome
-  /// (raft-B4).
+  /// Proposes a command. If the listener receives a rejection for `token`, the command was not
+  /// appended to any log. Otherwise the listener either receives the committed entry or never
+  /// learns the outcome (raft-B4).
   ///
-  /// @return false if the inbox is full or closed: the command is in no log
+  /// @return false if the inbox is full or closed, in which case the command was not proposed
   public boolean propose(long token, ByteString payload) {
     return !isClosing && inbox.offer(new Input.Propose(token, payload), payload.size(), Wake.NOW);
   }
 
-  /// Like [#propose], but does not wake the thread `raft`, which takes the command after [#wake] or
-  /// at its next tick. Waking the thread costs the caller as much as the proposal itself.
+  /// Like [#propose], but does not wake the `raft` thread; the command is picked up after [#wake]
+  /// or at the next tick. A wakeup costs the caller as much as the proposal itself.
   public boolean proposeQuietly(long token, ByteString payload) {
     return !isClosing && inbox.offer(new Input.Propose(token, payload), payload.size(), Wake.LATER);
   }
 
-  /// Wakes the thread `raft`, so that it takes the commands of [#proposeQuietly].
+  /// Wakes the `raft` thread to process the commands queued by [#proposeQuietly].
   public void wake() {
     inbox.wakeIfAsleep();
   }
 
-  /// Asks for the index that this member must have applied before it may answer a linearizable read
-  /// that starts now. The listener gets one answer for `token`.
+  /// Requests the read index, which this member must apply before serving a linearizable read that
+  /// starts now. The listener receives one result for `token`.
   ///
-  /// @return false if the inbox is full or closed; no verdict follows
+  /// @return false if the inbox is full or closed, in which case no result is delivered
   public boolean readIndex(long token) {
     return !isClosing && inbox.offer(new Input.ReadIndex(token), 0, Wake.NOW);
   }
@@ -132,9 +132,9 @@ public final class RaftNode implements Leadership, SnapshotSender.Reports, AutoC
     return !isClosing && inbox.offer(new Input.TransferLeadership(token, target), 0, Wake.NOW);
   }
 
-  /// Takes a message that another member has sent.
+  /// Delivers a message from another member.
   ///
-  /// @return false if too much waits already: the message is lost
+  /// @return false if the inbox is full and the message was dropped
   public boolean receive(Envelope envelope) {
     return !isClosing
         && inbox.offer(new Input.Received(envelope), payloadBytes(envelope), Wake.NOW);
@@ -150,35 +150,34 @@ public final class RaftNode implements Leadership, SnapshotSender.Reports, AutoC
         : 0;
   }
 
-  /// Reports that the connection to `peer` has failed. Messages that were sent to it may be lost.
+  /// Reports that the connection to `peer` failed. Messages sent to it may have been lost.
   public void unreachable(MemberId peer) {
     inbox.put(new Input.PeerUnreachable(peer));
   }
 
-  /// Reports that the process of `peer` seems to have ended, because it refuses connections.
+  /// Reports that `peer` is refusing connections, so its process has probably exited.
   public void gone(MemberId peer) {
     inbox.put(new Input.PeerGone(peer));
   }
 
-  /// Reports that there is a connection to `peer` again.
+  /// Reports that a connection to `peer` has been established.
   public void reached(MemberId peer) {
     inbox.put(new Input.PeerReached(peer));
   }
 
-  /// Reports that the configuration entry at `index` was applied or refused, and that
-  /// `configuration` is in force. The applier calls this before [#applied] reaches that index
-  /// (raft-M2).
+  /// Reports that the configuration entry at `index` was applied or rejected, resulting in
+  /// `configuration`. The applier must call this before [#applied] reaches that index (raft-M2).
   public void configurationApplied(long index, Configuration configuration) {
     inbox.put(new Input.ConfigurationApplied(index, configuration));
   }
 
-  /// Reports that the applier has applied every entry up to `index`.
+  /// Reports that every entry up to `index` has been applied.
   public void applied(long index) {
     inbox.put(new Input.Applied(index));
   }
 
-  /// Reports that the files of the state machine contain every entry up to `index`. The log may
-  /// then drop these entries, except for the last ones, which it keeps for slow followers.
+  /// Reports that the state machine has durably stored every entry up to `index`. The log can then
+  /// drop those entries, except for the tail retained for slow followers.
   public void stateDurable(long index) {
     inbox.put(new Input.StateDurable(index));
   }
@@ -192,8 +191,8 @@ public final class RaftNode implements Leadership, SnapshotSender.Reports, AutoC
     inbox.put(new Input.StateStoreResumed());
   }
 
-  /// How long this member waits for its disk, as of the last tick (raft-H1). Time in which the
-  /// whole process was paused does not count.
+  /// The disk latency as of the last tick (raft-H1), excluding time during which the whole process
+  /// was paused.
   public Duration diskLatency() {
     return options.tick().multipliedBy(diskLatencyTicks);
   }
@@ -226,9 +225,9 @@ public final class RaftNode implements Leadership, SnapshotSender.Reports, AutoC
     return known != null && known.isDiskStalled();
   }
 
-  /// Stops the node in order. It accepts no more requests, makes everything that it has accepted
-  /// durable, aborts the reads that wait, and closes the log. The listener has received all entries
-  /// that were committed by then. A proposal without an outcome may or may not be in the log.
+  /// Shuts the node down gracefully: stops accepting requests, persists everything already
+  /// accepted, aborts pending reads, and closes the log. On return, the listener has received all
+  /// entries committed so far. A proposal with no reported outcome may or may not be in the log.
   @Override
   public void close() {
     isClosing = true;
@@ -238,9 +237,9 @@ public final class RaftNode implements Leadership, SnapshotSender.Reports, AutoC
     }
   }
 
-  /// Stops the thread `raft` at once, because the member can no longer rely on its own state. The
-  /// node sends, writes and reports nothing more. Any thread may call this, and it returns at once.
-  /// The node must still be closed.
+  /// Stops the `raft` thread immediately because the member's state can no longer be trusted.
+  /// Nothing further is sent, written or reported. Thread-safe and non-blocking. The node must
+  /// still be closed.
   public void halt() {
     isClosing = true;
     Loop started = loop;
@@ -271,7 +270,7 @@ public final class RaftNode implements Leadership, SnapshotSender.Reports, AutoC
         last.appliedIndex());
   }
 
-  /// The work of the thread `raft`, with everything that it owns, including the core.
+  /// The `raft` thread's event loop and the state confined to it, including the core.
   private final class Loop implements LogWriter.Listener {
     final Thread thread = Thread.ofPlatform().name("raft").unstarted(this::run);
     private final RaftListener listener;
@@ -292,7 +291,7 @@ public final class RaftNode implements Leadership, SnapshotSender.Reports, AutoC
 
     void close() {
       Invariant.check(
-          !Thread.currentThread().equals(thread), "the thread raft cannot wait for itself");
+          !Thread.currentThread().equals(thread), "close() must not be called on the raft thread");
       inbox.wake();
       joinUninterrupted();
       reads.close();
@@ -329,7 +328,7 @@ public final class RaftNode implements Leadership, SnapshotSender.Reports, AutoC
           tickIfDue();
           carryOut();
         }
-        inbox.drain(core::step); // what was accepted before the closing began
+        inbox.drain(core::step); // inputs accepted before close()
         carryOut();
         while (!core.isStorageIdle() && !isFailed.get()) {
           inbox.await(options.tick().toNanos());
@@ -346,8 +345,8 @@ public final class RaftNode implements Leadership, SnapshotSender.Reports, AutoC
       }
     }
 
-    /// A pause of any length counts as one tick. Inputs that arrived during the pause are processed
-    /// first, and a burst of ticks would only start elections.
+    /// A pause of any length counts as a single tick, since a burst of ticks would only trigger
+    /// spurious elections. Inputs that arrived during the pause are processed first.
     private void tickIfDue() {
       long now = nanoClock.getAsLong();
       long delayNanos = now - nextTickNanos;
@@ -390,9 +389,9 @@ public final class RaftNode implements Leadership, SnapshotSender.Reports, AutoC
       }
     }
 
-    /// The listener sends the offer of a snapshot, because the offer must follow the files on the
-    /// same connection. A proposal that could not be forwarded is in no log, so it is refused at
-    /// once, and its proposer does not wait for a timeout.
+    /// Snapshot offers go through the listener because they must follow the snapshot files on the
+    /// same connection. A proposal that could not be forwarded is not in any log, so it is rejected
+    /// immediately rather than left to time out.
     private void send(Envelope envelope) {
       if (envelope.message() instanceof RaftMessage.SnapshotOffer) {
         listener.snapshotOffered(envelope);
@@ -402,7 +401,7 @@ public final class RaftNode implements Leadership, SnapshotSender.Reports, AutoC
       }
     }
 
-    /// Publishes the status first, because everything that is handed out afterwards relies on it.
+    /// Publishes the status first, because the callbacks that follow depend on it.
     private void publish(Ready ready) {
       RaftStatus next = statusNow(core.roleNow());
       if (!next.equals(status)) {
@@ -414,7 +413,7 @@ public final class RaftNode implements Leadership, SnapshotSender.Reports, AutoC
     }
 
     private void write(Persist command) {
-      Invariant.check(writer.offer(command), "the log refuses command %d", command.sequence());
+      Invariant.check(writer.offer(command), "log writer rejected command %d", command.sequence());
     }
 
     @Override

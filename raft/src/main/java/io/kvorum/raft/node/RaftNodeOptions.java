@@ -5,19 +5,19 @@ import io.kvorum.raft.RaftOptions;
 import io.kvorum.raft.membership.MemberId;
 import java.time.Duration;
 
-/// The settings of a [RaftNode].
+/// Settings for a [RaftNode].
 ///
-/// @param tick one period of the core's logical clock
-/// @param inboxEntries inputs that may wait for the thread `raft`; further ones are refused
-/// @param inboxBytes payload that may wait for the thread `raft`; beyond it, further inputs are
-///   refused
+/// @param tick the interval of the core's logical clock
+/// @param inboxEntries the maximum number of inputs queued for the `raft` thread; further inputs
+///   are rejected
+/// @param inboxBytes the maximum payload queued for the `raft` thread; further inputs are rejected
 public record RaftNodeOptions(
     MemberId self, RaftOptions core, Duration tick, int inboxEntries, long inboxBytes) {
   public RaftNodeOptions {
-    Invariant.check(tick.isPositive(), "a tick of %s is not above zero", tick);
+    Invariant.check(tick.isPositive(), "tick interval must be positive: %s", tick);
     Invariant.check(
         inboxEntries > 0 && inboxBytes > 0,
-        "the limits of the inbox must be above zero, not %d entries and %d bytes",
+        "inbox limits must be positive: %d entries, %d bytes",
         inboxEntries,
         inboxBytes);
   }
@@ -26,7 +26,7 @@ public record RaftNodeOptions(
     return of(self, RaftOptions.defaults(), Duration.ofMillis(100));
   }
 
-  /// Settings with the default limits of the inbox.
+  /// Returns options with the default inbox limits.
   public static RaftNodeOptions of(MemberId self, RaftOptions core, Duration tick) {
     return new RaftNodeOptions(self, core, tick, 64 << 10, 32L << 20);
   }

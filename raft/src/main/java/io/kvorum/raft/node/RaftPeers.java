@@ -2,15 +2,15 @@ package io.kvorum.raft.node;
 
 import io.kvorum.raft.Envelope;
 
-/// Sends the messages of a member to the others. Called by the thread `raft` only; must not block.
+/// Sends Raft messages to other members. Called only on the `raft` thread and must not block.
 @FunctionalInterface
 public interface RaftPeers {
-  /// For a member that has no peers.
+  /// Drops all messages; for a member without peers.
   RaftPeers NONE = member -> false;
 
-  /// Sends a message, or loses it. The offer of a snapshot is never sent here. Messages to one peer
-  /// may overtake each other, and may arrive twice, except forwarded proposals (raft-B2).
+  /// Sends a message on a best-effort basis. Snapshot offers are never sent through this method.
+  /// Messages can be reordered and, except for forwarded proposals, duplicated (raft-B2).
   ///
-  /// @return false if the message was lost at once: it will certainly not arrive
+  /// @return false if the message was dropped immediately and is guaranteed not to arrive
   boolean send(Envelope envelope);
 }

@@ -4,7 +4,8 @@ import io.kvorum.raft.RoleKind;
 import io.kvorum.raft.membership.MemberId;
 import java.util.Optional;
 
-/// The state of a member a moment ago. `appliedIndex` is what the applier has reported last.
+/// A point-in-time view of a member's Raft state. `appliedIndex` is the last index reported by the
+/// applier.
 public record RaftStatus(
     MemberId self,
     RoleKind role,

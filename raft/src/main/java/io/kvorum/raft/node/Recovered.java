@@ -10,14 +10,14 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Combines what was recovered from the log and from the state store into the core's start state.
+/// Builds the core's initial state from the recovered log and state store.
 public final class Recovered {
-  /// Payload that is read at a time while the entries that are not applied yet are loaded.
+  /// The payload size per read when loading unapplied entries.
   private static final long CHUNK_BYTES = 4L << 20;
 
   private Recovered() {}
 
-  /// Returns the core's start state. Reads all entries that are not applied yet into memory.
+  /// Returns the core's initial state, loading all unapplied entries into memory.
   ///
   /// @throws StartRefused if the log cannot be read
   public static StartState startState(LogStore log, RecoveredLog recovered, AppliedState state) {

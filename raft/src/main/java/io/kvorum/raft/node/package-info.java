@@ -1,8 +1,8 @@
-/// The shell around the Raft core: the thread `raft`, which passes inputs and ticks to the core and
-/// does the work that the core returns, in the order that `Ready` states.
+/// Drives the Raft core. The `raft` thread feeds inputs and ticks to the core and performs the
+/// resulting work in the order specified by `Ready`.
 ///
-/// It makes no decision about the protocol. Other threads reach it through a bounded inbox. It
-/// reports to [io.kvorum.raft.node.RaftListener], and writes to the disk through
+/// This package makes no protocol decisions. Other threads submit inputs through a bounded inbox.
+/// Events are delivered to [io.kvorum.raft.node.RaftListener], and writes go through
 /// `io.kvorum.raft.log`. Start reading at [io.kvorum.raft.node.RaftNode].
 @NullMarked
 package io.kvorum.raft.node;

@@ -3,11 +3,10 @@ package io.kvorum.raft.peer;
 import java.time.Duration;
 import java.util.random.RandomGenerator;
 
-/// The wait before the next attempt to connect. It doubles up to a limit, and a random part, at
-/// most half of it, is subtracted, so that members that have lost the same peer do not all come
-/// back at once.
+/// Capped exponential backoff for reconnect attempts. Up to half of each delay is subtracted as
+/// jitter, so that members that lost the same peer do not all reconnect at the same time.
 ///
-/// Owned by the event loop of the link.
+/// Confined to the link's event loop.
 final class Backoff {
   private final long firstMillis;
   private final long lastMillis;
@@ -21,14 +20,15 @@ final class Backoff {
     this.nextMillis = firstMillis;
   }
 
-  /// The wait after another failure, in milliseconds: between half the current step and all of it.
+  /// Returns the delay before the next attempt, in milliseconds: between 50% and 100% of the
+  /// current step.
   long nextMillis() {
     long step = nextMillis;
     nextMillis = Math.min(lastMillis, step * 2);
     return step - random.nextLong(step / 2 + 1);
   }
 
-  /// An attempt has succeeded.
+  /// Resets the delay after a successful attempt.
   void reset() {
     nextMillis = firstMillis;
   }

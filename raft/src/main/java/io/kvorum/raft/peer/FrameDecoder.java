@@ -6,48 +6,48 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/// Splits the stream into frames: a length of 4 bytes, big-endian, followed by as many bytes, which
-/// are passed on as a `byte[]`. If a length is too large, one [BadFrame] is passed on, and nothing
-/// after it.
+/// Decodes frames with a 4-byte big-endian length prefix and emits each as a `byte[]`. An oversized
+/// length produces a single [BadFrame], after which all input is discarded.
 ///
-/// Incoming bytes are copied directly into their frame. The frame grows with the bytes that have
-/// arrived, so merely announcing a length claims no memory.
+/// Incoming bytes are copied directly into the frame. The frame grows as data arrives, so a length
+/// prefix alone allocates no memory.
 ///
-/// Owned by the connection's event loop.
+/// Confined to the connection's event loop.
 final class FrameDecoder extends ChannelInboundHandlerAdapter {
   static final int LENGTH_BYTES = 4;
 
-  /// Longest handshake or reply to one. It limits the memory that an unknown sender can occupy.
+  /// The maximum size of a handshake or its reply. Bounds the memory that an unidentified sender
+  /// can consume.
   static final int HANDSHAKE_BYTES = 1024;
 
-  /// The first two bytes of an alert, with which a port with TLS answers to plain text.
+  /// The first two bytes of the alert that a TLS port sends in response to plaintext.
   private static final int TLS_ALERT = 0x1503;
 
-  /// A frame has room for at most this many times the bytes that have arrived. A large factor keeps
-  /// the copying low.
+  /// A frame's capacity is at most this multiple of the bytes received. A large factor minimizes
+  /// copying.
   private static final int GROWTH = 8;
 
   private static final byte[] EMPTY = new byte[0];
 
   private int maxBytes = HANDSHAKE_BYTES;
-  private long length; // of the next frame, as far as it has arrived
+  private long length; // of the next frame; may be partially read
   private int lengthBytes;
   private byte @Nullable [] frame; // null between frames
   private int filled;
   private boolean isBroken;
-  private boolean hasPassedOn; // since the last read of the socket
+  private boolean hasPassedOn; // since the last socket read
 
-  /// Sets the longest frame, from the next one on.
+  /// Sets the maximum size of subsequent frames.
   void allow(int bytes) {
     maxBytes = bytes;
   }
 
-  /// The length of the frame that is arriving; 0 between frames.
+  /// The declared length of the frame being received, or 0 between frames.
   long announcedBytes() {
     return frame == null ? 0 : length;
   }
 
-  /// Frees the incomplete frame at once, and ignores all further input.
+  /// Releases the partial frame and ignores all further input.
   void discard() {
     isBroken = true;
     frame = null;
@@ -88,7 +88,7 @@ final class FrameDecoder extends ChannelInboundHandlerAdapter {
     }
     frame = EMPTY;
     filled = 0;
-    fill(context, in, frame); // an empty frame is complete at once
+    fill(context, in, frame); // completes an empty frame
   }
 
   private void fill(ChannelHandlerContext context, ByteBuf in, byte[] current) {
@@ -113,8 +113,7 @@ final class FrameDecoder extends ChannelInboundHandlerAdapter {
     context.fireChannelRead(whole);
   }
 
-  /// With manual reads, the caller has asked for a frame. If only a part of one came, this reads
-  /// on.
+  /// With auto-read disabled, keeps reading until the requested frame is complete.
   @Override
   public void channelReadComplete(ChannelHandlerContext context) {
     if (!hasPassedOn && !context.channel().config().isAutoRead()) {
@@ -124,6 +123,6 @@ final class FrameDecoder extends ChannelInboundHandlerAdapter {
     context.fireChannelReadComplete();
   }
 
-  /// The stream is not a sequence of frames.
+  /// Signals a framing error.
   record BadFrame(String reason) {}
 }

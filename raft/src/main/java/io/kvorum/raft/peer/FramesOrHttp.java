@@ -7,20 +7,20 @@ import io.netty.handler.codec.ByteToMessageDecoder;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 
-/// Looks at the first four bytes of an incoming connection and replaces itself by the handlers of
-/// its protocol.
+/// Detects the protocol of an inbound connection from its first four bytes and replaces itself with
+/// the matching handlers.
 ///
 /// ```
-/// "GET "                               HTTP/1: HttpAnswers
-/// a length of at most HANDSHAKE_BYTES  frames: IncomingHandshake
-/// a TLS handshake                      refused with an answer in HTTP/1, from which the other end
-///                                      sees that this port does not speak TLS
-/// anything else                        refused: other HTTP methods, noise
+/// "GET "                    HTTP/1
+/// a valid handshake length  framed peer protocol
+/// a TLS handshake           rejected with an HTTP/1 response, so that the client can tell
+///                           that the port is plaintext
+/// anything else             rejected: other HTTP methods, garbage
 /// ```
 ///
-/// On an encrypted connection, these are the first bytes after the encryption's own handshake.
+/// On a TLS connection, detection applies to the first bytes after the TLS handshake.
 ///
-/// Owned by the connection's event loop.
+/// Confined to the connection's event loop.
 final class FramesOrHttp extends ByteToMessageDecoder {
   private static final int GET = 0x47455420;
   private static final int TLS_HANDSHAKE = 0x1603; // the first two bytes
@@ -48,7 +48,7 @@ final class FramesOrHttp extends ByteToMessageDecoder {
     int first = in.getInt(in.readerIndex());
     if (first == GET) {
       server.speakHttp(context.pipeline(), halfOpen);
-      context.pipeline().remove(this); // passes on what it has read
+      context.pipeline().remove(this); // forwards the buffered bytes
     } else if (first > 0 && first <= FrameDecoder.HANDSHAKE_BYTES) {
       server.speakFrames(context.pipeline(), halfOpen);
       context.pipeline().remove(this);
@@ -72,7 +72,7 @@ final class FramesOrHttp extends ByteToMessageDecoder {
     return switch (first) {
       case "POST", "PUT ", "HEAD", "DELE", "OPTI", "PATC", "CONN", "TRAC" ->
           "an HTTP request other than GET";
-      case "PRI " -> "HTTP/2 is not spoken here";
+      case "PRI " -> "HTTP/2 is not supported";
       default -> "neither a handshake nor an HTTP request";
     };
   }

@@ -13,9 +13,9 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/// An incoming connection whose handshake was not accepted yet. Their number is limited ([Places]),
-/// and each has limited time, which includes the encryption's own handshake. Owned by the
-/// connection's event loop.
+/// An inbound connection whose handshake has not been accepted yet. The number of such connections
+/// is limited by [Places], and each is subject to a timeout that includes the TLS handshake.
+/// Confined to the connection's event loop.
 final class HalfOpen extends ChannelInboundHandlerAdapter {
   private final Places places;
   private final PeerSockets sockets;
@@ -38,7 +38,7 @@ final class HalfOpen extends ChannelInboundHandlerAdapter {
         context
             .executor()
             .schedule(
-                () -> refuse("the handshake did not come in time"),
+                () -> refuse("handshake timed out"),
                 sockets.limits().handshake().toMillis(),
                 TimeUnit.MILLISECONDS);
     context.fireChannelActive();
@@ -50,7 +50,7 @@ final class HalfOpen extends ChannelInboundHandlerAdapter {
     context.fireChannelInactive();
   }
 
-  /// The connection is no longer half-open: its handshake was accepted, or it has ended.
+  /// Stops tracking the connection, because its handshake was accepted or it was closed.
   void leave() {
     places.giveBack(this);
     if (deadline != null) {
@@ -58,7 +58,7 @@ final class HalfOpen extends ChannelInboundHandlerAdapter {
     }
   }
 
-  /// Closes the connection after what was written to it, and logs the reason once.
+  /// Closes the connection after any pending writes and logs the reason once.
   void refuse(String reason) {
     if (!isRefused) {
       sockets.rejections().log(channel, reason);
@@ -66,7 +66,7 @@ final class HalfOpen extends ChannelInboundHandlerAdapter {
     }
   }
 
-  /// Closes the connection for a reason that has been logged already.
+  /// Closes the connection without logging, for a reason that was already logged.
   void refuseSilently(String reason) {
     isRefused = true;
     listener.refusedConnection(reason);
@@ -77,11 +77,11 @@ final class HalfOpen extends ChannelInboundHandlerAdapter {
     return isRefused;
   }
 
-  /// The half-open connections of a port. When there are too many, the oldest connection of the
-  /// source that has the most is closed. Idle sockets therefore cannot lock out a peer, whose
-  /// handshake takes milliseconds. Owned by the event loop.
+  /// Limits the number of pending connections on a port. Above the limit, it closes the oldest
+  /// connection from the source with the most connections. Idle sockets therefore cannot lock out a
+  /// real peer, whose handshake takes milliseconds. Confined to the event loop.
   static final class Places {
-    /// One host can use any address in its IPv6 subnet, so the /64 prefix is the source.
+    /// A host can use any address in its IPv6 subnet, so sources are grouped by /64 prefix.
     private static final int IPV6_PREFIX_BYTES = 8;
 
     private final int limit;

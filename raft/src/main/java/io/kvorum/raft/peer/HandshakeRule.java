@@ -5,21 +5,20 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Predicate;
 
-/// Decides whether to accept the identity that opens a connection (raft-M11, raft-M12). Pure.
+/// Validates the identity presented in a peer's handshake (raft-M11, raft-M12). Has no side
+/// effects.
 ///
-/// The reasons are checked in the order of [Verdict], the most general one first. If the sender
-/// speaks another protocol or belongs to another cluster, it does not matter what is known of its
-/// member id.
+/// Checks run in [Verdict] order, from most to least general: if the sender uses an unsupported
+/// protocol or belongs to another cluster, its member id is irrelevant.
 final class HandshakeRule {
-  /// The oldest protocol version that this member understands. The sender may support a later one:
-  /// the two use the lower of their newest versions.
+  /// The oldest supported protocol version. If the sender supports a newer version than this
+  /// member, the two use the lower of their maximum versions.
   static final int OLDEST_VERSION = 1;
 
-  /// From this protocol version on, a member reads messages on the connections that it has opened
-  /// itself.
+  /// The first protocol version in which a member also reads messages on its outbound connections.
   static final int TWO_WAY_VERSION = 2;
 
-  /// The newest protocol version that this member understands.
+  /// The latest supported protocol version.
   static final int NEWEST_VERSION = TWO_WAY_VERSION;
 
   private final PeerIdentity self;
@@ -30,8 +29,8 @@ final class HandshakeRule {
     this.isRemoved = isRemoved;
   }
 
-  /// @param version the newest protocol version of the sender
-  /// @param known what this member remembers of the sender's member id
+  /// @param version the sender's maximum protocol version
+  /// @param known the stored record for the sender's member id, if any
   Verdict judge(int version, PeerIdentity sender, Optional<Known> known) {
     if (version < OLDEST_VERSION) {
       return Verdict.UNSUPPORTED_VERSION;
@@ -48,7 +47,7 @@ final class HandshakeRule {
       return Verdict.DIFFERENT_BACKUP;
     }
     if (sender.member().equals(self.member())) {
-      return Verdict.STORE_REPLACED; // a copy of this member, or a connection to itself
+      return Verdict.STORE_REPLACED; // a clone of this member, or a self-connection
     }
     if (known.isPresent() && !known.get().storeUuid().equals(sender.storeUuid())) {
       return Verdict.STORE_REPLACED;
@@ -59,25 +58,26 @@ final class HandshakeRule {
     return Verdict.ACCEPTED;
   }
 
-  /// What is remembered of a member for ever.
+  /// The permanent record kept for each peer.
   ///
-  /// @param bootEpoch the highest one seen
+  /// @param bootEpoch the highest boot epoch seen
   record Known(UUID storeUuid, long bootEpoch) {}
 
-  /// The receiver's decision about a handshake.
+  /// The result of validating a handshake.
   enum Verdict {
     UNSUPPORTED_VERSION,
     WRONG_CLUSTER,
-    /// The member was removed from the cluster for good.
+    /// The member was permanently removed from the cluster.
     REMOVED,
-    /// The members were restored from different backups, so equal logs do not mean equal states.
+    /// The members were restored from different backups, so identical logs do not imply identical
+    /// state.
     DIFFERENT_BACKUP,
-    /// The member id is known with another store.
+    /// The member id was previously seen with a different store.
     STORE_REPLACED,
-    /// The member id is known with a later boot.
+    /// The member id was previously seen with a higher boot epoch.
     OUTDATED_BOOT,
-    /// The certificate of the connection belongs to another member. This rule does not know the
-    /// certificate, so [PeerServer] decides it.
+    /// The connection's certificate belongs to a different member. Checked by [PeerServer], since
+    /// this class has no access to the certificate.
     WRONG_CERTIFICATE,
     ACCEPTED
   }

@@ -17,21 +17,22 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.UUID;
 
-/// The two messages that open a connection, as frames.
+/// Encodes and decodes the handshake request and reply frames.
 final class Handshakes {
   private static final int UUID_BYTES = 16;
 
   private Handshakes() {}
 
-  /// The handshake of the member that opens a connection.
+  /// The handshake sent by the dialing member.
   record Greeting(int version, PeerIdentity sender, Purpose purpose) {}
 
-  /// What a connection is for.
+  /// The type of traffic that a connection carries.
   enum Purpose {
     MESSAGES,
-    /// One snapshot of the member that has opened the connection.
+    /// A single snapshot, sent by the dialing member.
     SNAPSHOT,
-    /// One snapshot of the other member, which cannot open the connection and has asked for it.
+    /// A single snapshot, sent by the accepting member, which could not dial and requested this
+    /// connection instead.
     INVITED_SNAPSHOT
   }
 
@@ -54,7 +55,7 @@ final class Handshakes {
         allocator);
   }
 
-  /// Decodes a handshake. Empty if the frame is none.
+  /// Decodes a handshake request; empty if the frame is not a valid one.
   static Optional<Greeting> readGreeting(byte[] frame) {
     try {
       Handshake wire = Handshake.parseFrom(frame);
@@ -79,7 +80,7 @@ final class Handshakes {
     }
   }
 
-  /// @param voters the voters of the cluster; only a member that was removed is told
+  /// @param voters the cluster's voters, included only in the reply to a removed member
   static ByteBuf reply(
       PeerIdentity self, Verdict verdict, Set<MemberId> voters, ByteBufAllocator allocator) {
     return frame(
@@ -98,7 +99,7 @@ final class Handshakes {
         allocator);
   }
 
-  /// Decodes the reply to a handshake. Empty if the frame is none.
+  /// Decodes a handshake reply; empty if the frame is not a valid one.
   static Optional<HandshakeReply> readReply(byte[] frame) {
     try {
       return Optional.of(HandshakeReply.parseFrom(frame));
@@ -107,8 +108,8 @@ final class Handshakes {
     }
   }
 
-  /// The identity of the member that has replied. Empty for a member of protocol version 1, which
-  /// sends no messages on this connection.
+  /// The identity of the replying member. Empty for protocol version 1, where that member sends no
+  /// messages on this connection.
   static Optional<PeerIdentity> identityOf(HandshakeReply reply) {
     return identity(
         reply.getClusterId(), reply.getMemberId(), reply.getStoreUuid(), reply.getBootEpoch(), 0);
@@ -137,8 +138,8 @@ final class Handshakes {
             .flip());
   }
 
-  /// Why this member cannot send to `peer` after this reply; empty if it can. The text completes a
-  /// log line.
+  /// Returns why this reply prevents sending to `peer`, worded for a log message, or empty if it
+  /// does not.
   static Optional<String> flawOf(HandshakeReply reply, PeerIdentity self, MemberId peer) {
     if (reply.getVerdict() == HandshakeReply.Verdict.WRONG_CLUSTER
         || reply.getClusterId() != self.clusterId()) {
@@ -161,7 +162,7 @@ final class Handshakes {
         : Optional.empty();
   }
 
-  /// The cause and the remedy, if a verdict rejects this member's data directory.
+  /// Returns the cause and remedy if the verdict rejects this member's data directory.
   static Optional<String> adviceFor(HandshakeReply.Verdict verdict) {
     String replace =
         "; remove this member from the cluster and add it again with empty data and log"
@@ -188,7 +189,7 @@ final class Handshakes {
     };
   }
 
-  /// A verdict in the form that log lines use: `wrong cluster`.
+  /// Formats a verdict for log messages, for example `wrong cluster`.
   static String inWords(Enum<?> verdict) {
     return verdict.name().toLowerCase(Locale.ROOT).replace('_', ' ');
   }

@@ -24,15 +24,15 @@ import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 import java.util.function.Function;
 
-/// Answers one HTTP/1 GET with a JSON body and closes the connection. The answer to an unknown path
-/// is 404. Every answer names the cluster. Netty's codec comes before this handler, and limits the
-/// length of the request's first line and headers.
+/// Responds to a single HTTP/1 GET with a JSON body and closes the connection. Unknown paths return
+/// 404. Every response includes the cluster id. Netty's HTTP codec precedes this handler and limits
+/// the size of the request line and headers.
 ///
-/// Owned by the connection's event loop.
+/// Confined to the connection's event loop.
 final class HttpAnswers extends ChannelInboundHandlerAdapter {
   private static final String CLUSTER_ID = "X-Etcd-Cluster-ID";
 
-  /// Names the member, so that a copy of a member can find out that the original is running.
+  /// Identifies the member, so that a clone can detect that the original is still running.
   private static final String MEMBER_ID = "X-Kvorum-Member-ID";
 
   private final PeerIdentity self;
@@ -52,7 +52,7 @@ final class HttpAnswers extends ChannelInboundHandlerAdapter {
       if (!isAnswered && message instanceof HttpRequest request) {
         isAnswered = true;
         answer(context, request);
-      } // a body, or one more request: not answered
+      } // ignore the body and any further requests
     } finally {
       ReferenceCountUtil.release(message);
     }

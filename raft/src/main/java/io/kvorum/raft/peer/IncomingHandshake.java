@@ -10,10 +10,10 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/// The handshake of a connection that a peer has opened. It has the handshake checked and answers
-/// it. If it is accepted, the handler for the connection's purpose takes its place.
+/// Handles the handshake on an inbound connection: validates it, sends the reply and, if it is
+/// accepted, replaces itself with the handler for the connection's purpose.
 ///
-/// Owned by the connection's event loop.
+/// Confined to the connection's event loop.
 final class IncomingHandshake extends ChannelInboundHandlerAdapter {
   private final PeerServer server;
   private final HalfOpen halfOpen;
@@ -37,7 +37,7 @@ final class IncomingHandshake extends ChannelInboundHandlerAdapter {
         case EXPECTED ->
             Handshakes.readGreeting(frame)
                 .ifPresentOrElse(this::present, () -> refuse("no handshake"));
-        case JUDGED -> refuse("it did not wait for the answer to its handshake");
+        case JUDGED -> refuse("data received before the handshake reply");
         case ENDED -> {}
       }
     }
@@ -64,7 +64,7 @@ final class IncomingHandshake extends ChannelInboundHandlerAdapter {
       @Nullable Verdict verdict,
       @Nullable Throwable failure) {
     if (state == State.JUDGED && !self.equals(server.links().self())) {
-      present(greeting); // this member's fingerprint has changed in the meantime
+      present(greeting); // our backup fingerprint changed during validation
     } else if (verdict != null) {
       answer(greeting, verdict);
     } else if (failure != null && channel.isActive()) {
@@ -72,7 +72,7 @@ final class IncomingHandshake extends ChannelInboundHandlerAdapter {
     }
   }
 
-  /// Sends the verdict on the handshake. Everything that the verdict depends on is durable.
+  /// Sends the handshake reply. All state that the verdict depends on is already durable.
   private void answer(Greeting greeting, Verdict verdict) {
     if (state != State.JUDGED || !channel.isActive()) {
       return;
@@ -84,7 +84,8 @@ final class IncomingHandshake extends ChannelInboundHandlerAdapter {
     String who = "member " + greeting.sender().member();
     switch (verdict) {
       case ACCEPTED -> accept(greeting);
-      case WRONG_CERTIFICATE -> halfOpen.refuseSilently(who + " has the certificate of another");
+      case WRONG_CERTIFICATE ->
+          halfOpen.refuseSilently(who + " presented another member's certificate");
       case UNSUPPORTED_VERSION,
           WRONG_CLUSTER,
           REMOVED,
@@ -114,7 +115,7 @@ final class IncomingHandshake extends ChannelInboundHandlerAdapter {
       }
       case INVITED_SNAPSHOT -> {
         if (!server.sendSnapshot(peer, forSnapshot(peer))) {
-          halfOpen.refuse("no snapshot waits for this connection");
+          halfOpen.refuse("no snapshot is pending for this connection");
         }
       }
     }
@@ -146,17 +147,17 @@ final class IncomingHandshake extends ChannelInboundHandlerAdapter {
     if (PeerSockets.isRecoverable(reason)) {
       var unused = channel.close();
     } else {
-      halfOpen.refuse("an unexpected failure: " + reason);
+      halfOpen.refuse("unexpected failure: " + reason);
       server.links().listener().failed(reason);
     }
   }
 
   private enum State {
-    /// The handshake has not arrived.
+    /// Waiting for the handshake.
     EXPECTED,
-    /// The handshake is being checked.
+    /// The handshake is being validated.
     JUDGED,
-    /// The handshake was answered, or the connection has ended.
+    /// The reply was sent or the connection was closed.
     ENDED
   }
 }

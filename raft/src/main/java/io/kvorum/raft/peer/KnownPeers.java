@@ -13,20 +13,21 @@ import java.util.UUID;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
-/// Remembers the store and the highest boot epoch of every member that ever connected, in one file.
+/// Persists the store UUID and highest boot epoch of every member that has ever connected, in a
+/// single file.
 ///
 /// ```
 /// magic KVRPEERS 8 | format 4: 1 | count 4 | store uuid of the owner 16
 /// per member, ascending: member id 8 | store uuid 16 | boot epoch 8
-/// CRC32C of everything before 4
+/// CRC32C of all preceding bytes 4
 /// ```
 ///
-/// The file is replaced as a whole: it is written under another name, synced and renamed, and its
-/// directory is synced. After a failed write nothing more is stored, because the content of the
-/// disk is unknown; the member stops. Used by one thread at a time, the thread `peer-files`.
+/// The file is replaced atomically: write a temporary file, fsync, rename, and fsync the directory.
+/// After a failed write the on-disk state is unknown, so all further updates fail and the member
+/// stops. Not thread-safe; used on the `peer-files` thread.
 public final class KnownPeers {
-  /// More members than any cluster ever has, including removed ones. It limits what a sender of
-  /// invented member ids can make a member remember.
+  /// Far more than any cluster has, even counting removed members. Bounds the state that a peer can
+  /// create by forging member ids.
   static final int MAX_MEMBERS = 4096;
 
   static final String FILE = "known-peers";
@@ -47,10 +48,10 @@ public final class KnownPeers {
     this.owner = owner;
   }
 
-  /// Reads the file. If there is none yet, no member is known.
+  /// Loads the file, or starts empty if it does not exist.
   ///
-  /// @param owner the store uuid of this member
-  /// @throws UnusableKnownPeersException if the file is damaged, has a later format, or belongs to
+  /// @param owner this member's store UUID
+  /// @throws UnusableKnownPeersException if the file is corrupt, has a newer format, or belongs to
   ///   another member
   public static KnownPeers open(LogFiles files, UUID owner) throws IOException {
     KnownPeers peers = new KnownPeers(files, owner);
@@ -64,12 +65,12 @@ public final class KnownPeers {
     return Optional.ofNullable(members.get(member));
   }
 
-  /// Whether this member is known already, or there is room to remember it.
+  /// Whether `member` is already known or can be added without exceeding the limit.
   boolean hasRoomFor(MemberId member) {
     return members.containsKey(member) || members.size() < MAX_MEMBERS;
   }
 
-  /// Remembers an accepted peer, durably on return.
+  /// Records an accepted peer. Durable on return.
   void remember(PeerIdentity peer) throws IOException {
     if (failure != null) {
       throw new IOException("an earlier write of " + FILE + " failed", failure);
@@ -124,12 +125,12 @@ public final class KnownPeers {
     bytes.position(bytes.limit() - CRC_BYTES);
     int expected = crcBefore(bytes);
     if (bytes.getInt() != expected || bytes.rewind().getLong() != MAGIC) {
-      throw damaged("its checksum does not match");
+      throw damaged("checksum mismatch");
     }
     int format = bytes.getInt();
     if (format != FORMAT) {
       throw new UnusableKnownPeersException(
-          "%s has format %d, but this program reads format %d".formatted(FILE, format, FORMAT));
+          "%s has format %d, but this version reads format %d".formatted(FILE, format, FORMAT));
     }
     int count = bytes.getInt();
     UUID writer = getUuid(bytes);
@@ -147,7 +148,7 @@ public final class KnownPeers {
 
   private static UnusableKnownPeersException damaged(String what) {
     return new UnusableKnownPeersException(
-        "%s is damaged: %s; remove this member and add it anew".formatted(FILE, what));
+        "%s is damaged: %s; remove this member and add it again".formatted(FILE, what));
   }
 
   private static int crcBefore(ByteBuffer bytes) {

@@ -4,10 +4,10 @@ import com.google.protobuf.ByteString;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/// Assembles a long message from its parts. It allocates memory for what has arrived, and not for
-/// what was announced.
+/// Reassembles a fragmented message. Memory is allocated as fragments arrive, not up front from the
+/// declared size.
 ///
-/// Owned by the connection's event loop.
+/// Confined to the connection's event loop.
 final class MessageAssembly {
   private static final byte[] NOTHING = new byte[0];
 
@@ -16,17 +16,17 @@ final class MessageAssembly {
   private int filled;
   private int announcedBytes;
 
-  /// @param maxBytes longest message
+  /// @param maxBytes the maximum message size
   MessageAssembly(int maxBytes) {
     this.maxBytes = maxBytes;
   }
 
-  /// The length of the message that is being assembled; 0 between messages.
+  /// The declared size of the message being reassembled, or 0 between messages.
   int announcedBytes() {
     return announcedBytes;
   }
 
-  /// Whether a part can be the next one.
+  /// Whether this is a valid next fragment.
   boolean fits(int totalBytes, ByteString content) {
     return totalBytes > 0
         && totalBytes <= maxBytes
@@ -35,7 +35,7 @@ final class MessageAssembly {
         && content.size() <= totalBytes - filled;
   }
 
-  /// Adds a part that fits. Returns the message if this was its last part, else null.
+  /// Adds a valid fragment. Returns the message if it is now complete, otherwise null.
   byte @Nullable [] add(int totalBytes, ByteString content) {
     announcedBytes = totalBytes;
     int end = filled + content.size();
@@ -52,7 +52,7 @@ final class MessageAssembly {
     return complete;
   }
 
-  /// Frees the incomplete message.
+  /// Releases the partial message.
   void discard() {
     whole = NOTHING;
     filled = 0;

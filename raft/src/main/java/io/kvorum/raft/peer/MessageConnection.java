@@ -18,18 +18,19 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// A connection for messages whose handshake was accepted. The member that has opened it sends over
-/// it. The other member does so too if it cannot open a connection itself (decision 8).
+/// An established connection for peer messages. The dialing member sends on it; the accepting
+/// member does so only if it cannot dial out itself (decision 8).
 ///
-/// Owned by the event loop. It passes the peer's messages on to [PeerLinks], and writes those of
-/// the [PeerLink] that uses it.
+/// Delivers inbound messages to [PeerLinks] and writes outbound messages for the attached
+/// [PeerLink]. Confined to the event loop.
 final class MessageConnection extends ChannelInboundHandlerAdapter {
   private static final Logger LOG = LoggerFactory.getLogger(MessageConnection.class);
 
-  /// Small messages share buffers of this size.
+  /// Small messages are coalesced into buffers of this size.
   private static final int BATCH_BYTES = 16 << 10;
 
-  /// The size of a long message's parts. A heartbeat waits for one part, besides what is in flight.
+  /// The fragment size for large messages. A heartbeat is delayed by at most one fragment plus the
+  /// bytes in flight.
   private static final int PART_BYTES = 128 << 10;
 
   private final PeerLinks links;
@@ -41,12 +42,12 @@ final class MessageConnection extends ChannelInboundHandlerAdapter {
   private final MessageAssembly assembly;
   private long receivedBytes;
   private boolean hasReceived;
-  private @Nullable PeerLink sender; // null while this member sends nothing over the connection
-  private Iterator<Envelope> parts = Collections.emptyIterator(); // of a message that is being sent
+  private @Nullable PeerLink sender; // null unless used for sending
+  private Iterator<Envelope> parts = Collections.emptyIterator(); // of the message being sent
   private boolean hasEnded;
 
-  /// @param dialled where this member has connected to; empty if the peer has opened the connection
-  /// @param isTwoWay whether the member that has accepted the connection may send over it, too
+  /// @param dialled the dialed address, or empty for an inbound connection
+  /// @param isTwoWay whether the accepting member can also send on this connection
   MessageConnection(
       PeerLinks links,
       MemberId peer,
@@ -67,7 +68,7 @@ final class MessageConnection extends ChannelInboundHandlerAdapter {
     return peer;
   }
 
-  /// Where this member has connected to; empty if the peer has opened the connection.
+  /// The dialed address, or empty for an inbound connection.
   Optional<PeerAddress> dialled() {
     return dialled;
   }
@@ -76,29 +77,29 @@ final class MessageConnection extends ChannelInboundHandlerAdapter {
     return PeerSockets.isEncrypted(channel);
   }
 
-  /// Whether this member may send over the connection.
+  /// Whether this member can send on the connection.
   boolean isWritable() {
     return !hasEnded && (dialled.isPresent() || isTwoWay);
   }
 
-  /// Whether a message of the peer has arrived.
+  /// Whether any message has been received from the peer.
   boolean hasReceived() {
     return hasReceived;
   }
 
-  /// The memory that the peer's incomplete frame and message will take when they are complete.
+  /// The total declared size of the partially received frame and message.
   long announcedBytes() {
     return frames.announcedBytes() + assembly.announcedBytes();
   }
 
-  /// Tells `link` from now on when there is room for its messages, and when the connection ends.
+  /// Attaches `link`, which is then notified when the connection becomes writable or closes.
   void carry(PeerLink link) {
     sender = link;
   }
 
-  /// Writes queued messages as far as the water mark allows, and flushes once.
+  /// Writes queued messages up to the high water mark, then flushes once.
   ///
-  /// @return bytes written; 0 if there was nothing to write, or no room
+  /// @return the number of bytes written; 0 if the queue is empty or the channel is not writable
   long write(OutgoingQueue queue) {
     long written = 0;
     ByteBuf batch = null;
@@ -127,8 +128,8 @@ final class MessageConnection extends ChannelInboundHandlerAdapter {
     return written;
   }
 
-  /// The next message to write. A message that is longer than a frame is written in parts, and only
-  /// urgent messages may come between them.
+  /// Returns the next message to write. A message larger than a frame is fragmented, and only
+  /// urgent messages can be interleaved with its fragments.
   private @Nullable Envelope next(OutgoingQueue queue) {
     if (parts.hasNext()) {
       Envelope urgent = queue.pollUrgent();
@@ -150,7 +151,7 @@ final class MessageConnection extends ChannelInboundHandlerAdapter {
     try {
       message.writeTo(out);
       out.flush();
-    } catch (IOException e) { // the buffer has room for exactly this message
+    } catch (IOException e) { // cannot happen: the buffer is sized exactly
       throw new UncheckedIOException(e);
     }
     batch.writerIndex(batch.writerIndex() + size);
@@ -159,7 +160,7 @@ final class MessageConnection extends ChannelInboundHandlerAdapter {
   @Override
   public void channelWritabilityChanged(ChannelHandlerContext context) {
     if (sender != null && channel.isWritable()) {
-      sender.wake(); // as a task: this may be called from within a flush
+      sender.wake(); // deferred, since this can be called during a flush
     }
   }
 
@@ -188,11 +189,11 @@ final class MessageConnection extends ChannelInboundHandlerAdapter {
     }
   }
 
-  /// The peer's identity was not accepted when this member connected to it.
+  /// Drops a message from a peer whose identity was not accepted when it was dialed.
   private void ignore() {
     if (!hasReceived) {
       hasReceived = true;
-      LOG.atWarn().addKeyValue("peer", peer).log("ignoring what an unaccepted peer sends");
+      LOG.atWarn().addKeyValue("peer", peer).log("ignoring messages from unverified peer");
     }
     links.listener().droppedIncoming(peer);
   }
@@ -235,7 +236,7 @@ final class MessageConnection extends ChannelInboundHandlerAdapter {
           links.invited(from);
         }
       }
-      case Decoded.Part part -> refuse("member %s sent parts of a part".formatted(peer));
+      case Decoded.Part part -> refuse("member %s sent a nested fragment".formatted(peer));
       case Decoded.Unknown() -> links.listener().droppedIncoming(peer);
       case Decoded.Malformed(var reason) ->
           refuse("member %s sent a malformed message: %s".formatted(peer, reason));
@@ -244,14 +245,14 @@ final class MessageConnection extends ChannelInboundHandlerAdapter {
 
   private void handOn(io.kvorum.raft.Envelope envelope) {
     if (envelope.message() instanceof SnapshotOffer) {
-      links.listener().droppedIncoming(peer); // an offer comes with its files, not here
+      links.listener().droppedIncoming(peer); // offers are only valid on a snapshot connection
     } else if (isAddressed(envelope.from(), envelope.to())) {
       links.deliver(envelope);
     }
   }
 
-  /// Whether a message goes from the peer of this connection to this member. All others are
-  /// dropped.
+  /// Whether a message is from this connection's peer and addressed to this member. Any other
+  /// message is dropped.
   private boolean isAddressed(MemberId from, MemberId to) {
     boolean isAddressed = from.equals(peer) && to.equals(links.self().member());
     if (!isAddressed) {
@@ -281,20 +282,19 @@ final class MessageConnection extends ChannelInboundHandlerAdapter {
     if (PeerSockets.isRecoverable(reason)) {
       end(String.valueOf(reason.getMessage()));
     } else {
-      refuse("an unexpected failure: " + reason);
+      refuse("unexpected failure: " + reason);
       links.listener().failed(reason);
     }
   }
 
-  /// Closes the connection because of what the peer has sent.
+  /// Closes the connection because of invalid input from the peer.
   void refuse(String reason) {
     links.sockets().rejections().log(channel, reason);
     links.listener().refusedConnection(reason);
     end(reason);
   }
 
-  /// Closes the connection, and passes on nothing more, though bytes may still arrive. `reason`
-  /// completes a log line.
+  /// Closes the connection and discards any further input. `reason` is used in log messages.
   void end(String reason) {
     if (!hasEnded) {
       hasEnded = true;

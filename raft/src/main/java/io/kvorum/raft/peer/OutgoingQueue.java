@@ -7,13 +7,14 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
-/// The messages that wait for one peer, in two lanes. Heartbeats, pings and their answers go first,
-/// so that they wait for what is in flight but never for megabytes of appends. All other messages
-/// keep their order. Each lane has its own limit, so that neither takes the other's room.
+/// The send queue for one peer, with two priority lanes. Heartbeats, pings and their replies go
+/// first, so they wait only for bytes already in flight and never behind megabytes of appends. All
+/// other messages are FIFO. Each lane has its own limit so that neither can starve the other of
+/// capacity.
 ///
-/// Any thread adds messages; the event loop of the link removes them.
+/// Any thread can add messages; only the link's event loop removes them.
 final class OutgoingQueue {
-  /// If a peer is this many heartbeats behind, further ones do not help it.
+  /// Further heartbeats are of no use to a peer that is already this far behind.
   private static final int URGENT_MESSAGES = 64;
 
   private final Lane urgent = new Lane(URGENT_MESSAGES, Long.MAX_VALUE);
@@ -23,7 +24,7 @@ final class OutgoingQueue {
     this.ordinary = new Lane(maxMessages, maxBytes);
   }
 
-  /// Adds a message. Returns false if there is no room for it.
+  /// Adds a message, or returns false if its lane is full.
   boolean offer(Envelope message) {
     return switch (message.getMessageCase()) {
       case HEARTBEAT_REQUEST, HEARTBEAT_REPLY, PING, PONG -> urgent.offer(message);
@@ -44,7 +45,7 @@ final class OutgoingQueue {
 
   void clear() {
     while (poll() != null) {
-      // dropped, because its connection has ended
+      // discard: the connection is closed
     }
   }
 
@@ -52,7 +53,7 @@ final class OutgoingQueue {
     return urgent.messages.get() + ordinary.messages.get();
   }
 
-  /// The encoded bytes of all messages that wait.
+  /// The total encoded size of the queued messages.
   long bytes() {
     return urgent.bytes.get() + ordinary.bytes.get();
   }

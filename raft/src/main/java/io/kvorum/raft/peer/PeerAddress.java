@@ -11,26 +11,26 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 
-/// Where a member is reached by the others, for whatever they want of it: a peer URL, taken apart.
+/// A parsed peer URL: the address at which other members reach a member.
 ///
-/// @param socket an address of the network or a [UnixDomainSocketAddress]; a name that is not
-///   resolved is looked up for every connection
-/// @param traffic what the scheme of the URL says about it
+/// @param socket an IP socket address or a [UnixDomainSocketAddress]; an unresolved hostname is
+///   resolved on every connection attempt
+/// @param traffic the transport security implied by the URL scheme
 public record PeerAddress(SocketAddress socket, Traffic traffic) {
-  /// Whether others on the way can read what is sent.
+  /// Whether connections to the address use TLS.
   public enum Traffic {
-    /// `http`, and `unix` for a socket file.
+    /// Plaintext: `http`, or `unix` for a Unix domain socket.
     PLAIN,
-    /// `https`, and `unixs` for a socket file: TLS.
+    /// TLS: `https`, or `unixs` for a Unix domain socket.
     ENCRYPTED
   }
 
-  /// An address without encryption.
+  /// Returns a plaintext address.
   public static PeerAddress plain(SocketAddress socket) {
     return new PeerAddress(socket, Traffic.PLAIN);
   }
 
-  /// The address that a URL names; empty if members cannot be reached by such a URL.
+  /// Parses a peer URL; empty if it is malformed or has an unsupported scheme.
   public static Optional<PeerAddress> parse(String url) {
     int colon = url.indexOf("://");
     if (colon < 0) {
@@ -49,8 +49,8 @@ public record PeerAddress(SocketAddress socket, Traffic traffic) {
     }
   }
 
-  /// Splits the authority by hand: [URI#getHost] is null for names that RFC 2396 does not allow but
-  /// resolvers do, such as those with underscores.
+  /// Parses the authority manually because [URI#getHost] returns null for hostnames that resolvers
+  /// accept but RFC 2396 does not, such as those with underscores.
   private static Optional<PeerAddress> network(String url, Traffic traffic) {
     String authority = URI.create(url).getRawAuthority();
     if (authority == null) {
@@ -72,31 +72,30 @@ public record PeerAddress(SocketAddress socket, Traffic traffic) {
     return Optional.of(new PeerAddress(UnixDomainSocketAddress.of(path), traffic));
   }
 
-  /// The same addresses in the order in which they are tried: encrypted ones first.
+  /// Sorts addresses into dial order, encrypted ones first.
   static List<PeerAddress> encryptedFirst(List<PeerAddress> addresses) {
     return addresses.stream()
         .sorted(Comparator.comparing(PeerAddress::traffic).reversed())
         .toList();
   }
 
-  /// Whether a member with these addresses may be sent something in plain text.
+  /// Whether plaintext can be sent to a member with these addresses.
   static boolean allowPlainText(List<PeerAddress> addresses) {
     return addresses.stream().anyMatch(address -> address.traffic() == Traffic.PLAIN);
   }
 
-  /// The host for which a certificate at this address must be valid. A socket file is always on
-  /// this machine.
+  /// The hostname to verify the certificate against; `localhost` for a Unix domain socket.
   public String host() {
     return socket instanceof InetSocketAddress network ? network.getHostString() : "localhost";
   }
 
-  /// The same with the name looked up, which can take as long as a name server likes.
+  /// Returns this address with its hostname resolved. Blocks on DNS.
   public PeerAddress resolved() throws UnknownHostException {
     return resolved(0);
   }
 
-  /// The same with the name looked up. If the name has several addresses, `round` selects one of
-  /// them.
+  /// Returns this address with its hostname resolved. If there are several results, `round` selects
+  /// one.
   PeerAddress resolved(int round) throws UnknownHostException {
     if (socket instanceof InetSocketAddress named && named.isUnresolved()) {
       InetAddress[] found = InetAddress.getAllByName(named.getHostString());

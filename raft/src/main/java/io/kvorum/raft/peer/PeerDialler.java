@@ -22,10 +22,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Connects to one peer while its [PeerLink] has no connection. It tries the addresses in turn, and
-/// pauses after each failure.
+/// Dials a peer whenever its [PeerLink] is disconnected, rotating through the peer's addresses and
+/// backing off after each failure.
 ///
-/// Owned by the event loop.
+/// Confined to the event loop.
 final class PeerDialler {
   private static final Logger LOG = LoggerFactory.getLogger(PeerDialler.class);
 
@@ -35,10 +35,10 @@ final class PeerDialler {
   private final Backoff backoff;
   private final Map<PeerAddress, String> complaints = new HashMap<>();
   private List<PeerAddress> addresses = List.of();
-  private int failures; // since a connection was open, or the peer has appeared
-  private int refusals; // in a row
-  private boolean isGoneReported = true; // false only after a connection to an address has ended
-  private boolean isRejected; // by the peer, since a connection was open or it has appeared
+  private int failures; // since the last connection to or from the peer
+  private int refusals; // consecutive
+  private boolean isGoneReported = true; // cleared when an outbound connection is lost
+  private boolean isRejected; // by the peer, since the last connection to or from it
   private @Nullable Attempt attempt;
   private @Nullable ScheduledFuture<?> retry;
 
@@ -49,7 +49,7 @@ final class PeerDialler {
     this.backoff = backoff;
   }
 
-  /// Where the peer is to be found from now on.
+  /// Updates the peer's addresses.
   void locate(List<PeerAddress> where) {
     if (where.equals(addresses)) {
       return;
@@ -65,9 +65,9 @@ final class PeerDialler {
     }
   }
 
-  /// Whether messages may go over this connection: its address must still be listed, or if the peer
-  /// has opened it, it must be encrypted like all addresses of the peer, and the peer must not have
-  /// rejected this member.
+  /// Whether messages can be sent on this connection. An outbound connection must be to an address
+  /// that is still listed. An inbound one must be encrypted if all of the peer's addresses are, and
+  /// the peer must not have rejected this member.
   boolean allows(MessageConnection connection) {
     return connection
         .dialled()
@@ -77,13 +77,13 @@ final class PeerDialler {
                 !isRejected && (connection.isEncrypted() || PeerAddress.allowPlainText(addresses)));
   }
 
-  /// The peer is running. Tries all addresses again, beginning at once.
+  /// Resets the backoff and dials immediately, because the peer is known to be up.
   void hurry() {
     failures = 0;
     isRejected = false;
     backoff.reset();
     if (attempt != null && !attempt.isConnected()) {
-      attempt.abandon(); // it may have begun before the peer did listen
+      attempt.abandon(); // it may predate the peer's listener
     }
     if (attempt == null) {
       cancelRetry();
@@ -91,12 +91,12 @@ final class PeerDialler {
     }
   }
 
-  /// Whether this member waits before it tries again, after all addresses have failed.
+  /// Whether all addresses have failed and the dialer is backing off.
   boolean hasFailed() {
     return retry != null && failures >= addresses.size();
   }
 
-  /// Ends all attempts, because they are not needed.
+  /// Cancels the current attempt and any scheduled retry.
   void rest() {
     cancelRetry();
     if (attempt != null) {
@@ -104,7 +104,7 @@ final class PeerDialler {
     }
   }
 
-  /// The connection has ended over which messages went.
+  /// Schedules a reconnect after the active connection is lost.
   void lost(MessageConnection connection) {
     if (connection.dialled().isPresent()) {
       isGoneReported = false;
@@ -130,11 +130,11 @@ final class PeerDialler {
       Attempt next = new Attempt(addresses.get(failures % addresses.size()));
       int round = failures / addresses.size();
       attempt = next;
-      Thread.ofVirtual().name("peer-dialler").start(() -> next.run(round));
+      Thread.ofVirtual().name("peer-dialer").start(() -> next.run(round));
     }
   }
 
-  /// An attempt has failed. It is logged only if the reason differs from the last one.
+  /// Handles a failed attempt. Logs it only if the reason has changed.
   private void failed(PeerAddress address, String reason) {
     failures++;
     if (!reason.equals(complaints.put(address, reason))) {
@@ -151,8 +151,8 @@ final class PeerDialler {
     }
   }
 
-  /// If every address refuses a connection where there was one before, the peer's process has
-  /// ended: while it runs, it listens.
+  /// A running peer always listens, so if all its addresses refuse connections after one was lost,
+  /// its process has exited.
   private void reportIfGone() {
     if (!isGoneReported && refusals >= addresses.size()) {
       isGoneReported = true;
@@ -160,12 +160,12 @@ final class PeerDialler {
     }
   }
 
-  /// One attempt: connects, sends the handshake, and judges the reply.
+  /// A single connection attempt: connects, sends the handshake, and validates the reply.
   private final class Attempt extends ChannelInboundHandlerAdapter {
     private final PeerAddress address;
     private final PeerIdentity self = links.self();
     private final FrameDecoder frames = new FrameDecoder();
-    private @Nullable Channel channel; // null until the name is looked up
+    private @Nullable Channel channel; // null until the hostname is resolved
     private @Nullable ScheduledFuture<?> deadline;
     private boolean isAnswered;
 
@@ -173,13 +173,13 @@ final class PeerDialler {
       this.address = address;
     }
 
-    /// Looks up the name, then connects. Blocks, so it needs a thread of its own.
+    /// Resolves the hostname, then connects. Blocks, so it must run on a dedicated thread.
     void run(int round) {
       try {
         PeerSockets.Destination found = links.sockets().find(address, round);
         links.sockets().onLoop(() -> connect(found));
       } catch (UnknownHostException e) {
-        links.sockets().onLoop(() -> end("the name is unknown"));
+        links.sockets().onLoop(() -> end("unknown host"));
       } catch (IOException | RuntimeException e) {
         links.sockets().onLoop(() -> end(String.valueOf(e.getMessage())));
       }
@@ -212,8 +212,8 @@ final class PeerDialler {
       }
     }
 
-    /// Netty reports a timeout as a kind of refusal, but only a real refusal shows that nobody
-    /// listens.
+    /// Netty's connect timeout is also a `ConnectException`, but only a refused connection proves
+    /// that nothing is listening.
     private static boolean isRefusal(@Nullable Throwable failure) {
       return failure instanceof ConnectException && !(failure instanceof ConnectTimeoutException);
     }
@@ -224,7 +224,7 @@ final class PeerDialler {
           context
               .executor()
               .schedule(
-                  () -> end("the handshake was not answered in time"),
+                  () -> end("timed out waiting for the handshake reply"),
                   links.sockets().limits().handshake().toMillis(),
                   TimeUnit.MILLISECONDS);
       var unused =
@@ -240,8 +240,7 @@ final class PeerDialler {
         isAnswered = true;
         Handshakes.readReply(frame)
             .ifPresentOrElse(
-                reply -> judge(reply, context.channel()),
-                () -> end("the reply is not one to a handshake"));
+                reply -> judge(reply, context.channel()), () -> end("invalid handshake reply"));
       }
     }
 
@@ -269,7 +268,7 @@ final class PeerDialler {
       if (attempt != this) {
         return;
       }
-      if (!self.equals(links.self())) { // the peer has accepted an outdated fingerprint
+      if (!self.equals(links.self())) { // the peer accepted a stale fingerprint
         abandon();
         retryLater();
         return;
@@ -300,7 +299,7 @@ final class PeerDialler {
       end(String.valueOf(PeerSockets.reasonOf(cause).getMessage()));
     }
 
-    /// The attempt has failed. `reason` completes a log line.
+    /// Fails the attempt. `reason` is used in log messages.
     void end(String reason) {
       if (attempt == this) {
         abandon();
@@ -308,7 +307,7 @@ final class PeerDialler {
       }
     }
 
-    /// Closes the connection, and ignores whatever else happens.
+    /// Closes the connection and ignores all further events.
     void abandon() {
       attempt = null;
       cancelDeadline();

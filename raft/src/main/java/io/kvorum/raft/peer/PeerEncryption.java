@@ -5,15 +5,15 @@ import java.io.IOException;
 import java.util.List;
 import java.util.function.Consumer;
 
-/// Encrypts the connections of encrypted addresses, and knows whose certificates are accepted
-/// there. The transport itself knows no certificates.
+/// Sets up TLS on connections to and from encrypted addresses, and verifies peer certificates. This
+/// keeps certificate handling out of the transport.
 public interface PeerEncryption {
-  /// For members that have no encrypted address and connect to none.
+  /// For members that neither listen on nor dial an encrypted address.
   PeerEncryption NONE =
       new PeerEncryption() {
         @Override
         public void accept(Channel channel) {
-          throw new IllegalStateException("this member has no certificate to listen with");
+          throw new IllegalStateException("no server certificate is configured");
         }
 
         @Override
@@ -27,20 +27,20 @@ public interface PeerEncryption {
         }
       };
 
-  /// Encrypts a connection that was accepted at an encrypted address. Called by the event loop
-  /// before the channel has any other handler.
+  /// Sets up TLS on a connection accepted at an encrypted address. Called on the event loop before
+  /// any other handler is added.
   void accept(Channel channel);
 
-  /// Returns what encrypts a new connection to `address`, whose name is not looked up yet. The
-  /// event loop passes the channel to it before the channel has any other handler.
+  /// Returns an initializer that sets up TLS on a new connection to the unresolved `address`. The
+  /// initializer is called on the event loop before any other handler is added.
   ///
-  /// May read files, so no event loop calls it.
+  /// This method can read files, so it is never called on an event loop.
   ///
-  /// @throws IOException if there is nothing to encrypt with
+  /// @throws IOException if the TLS credentials are unavailable
   Consumer<Channel> dial(PeerAddress address) throws IOException;
 
-  /// Returns whether the certificate on an encrypted connection may speak for a member with these
-  /// addresses. There are none if the member is unknown. If the result is false, the reason has
-  /// been logged. Never blocks.
+  /// Returns whether the certificate on an encrypted connection is valid for a member with the
+  /// given addresses, which are empty for an unknown member. Logs the reason before returning
+  /// false. Never blocks.
   boolean speaksFor(Channel channel, List<PeerAddress> addresses);
 }

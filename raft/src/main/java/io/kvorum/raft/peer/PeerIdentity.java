@@ -5,19 +5,20 @@ import io.kvorum.raft.membership.MemberId;
 import java.util.OptionalLong;
 import java.util.UUID;
 
-/// The identity that a member states when it opens a connection.
+/// The identity that a member presents in its handshake.
 ///
-/// @param storeUuid drawn when the data directory was created. If a known member id comes with
-///   another one, that member has lost its votes (raft-M12)
-/// @param bootEpoch how often that data directory was started; from 1
-/// @param backupFingerprint identifies the backup that the member's state descends from, if any
+/// @param storeUuid generated when the data directory is created. A known member id with a
+///   different UUID means that the member has lost its votes (raft-M12)
+/// @param bootEpoch the number of times the member has started from this data directory, starting
+///   at 1
+/// @param backupFingerprint identifies the backup that the member's state was restored from, if any
 public record PeerIdentity(
     long clusterId,
     MemberId member,
     UUID storeUuid,
     long bootEpoch,
     OptionalLong backupFingerprint) {
-  /// The identity of a member that was not restored from a backup.
+  /// Creates the identity of a member that was not restored from a backup.
   public PeerIdentity(long clusterId, MemberId member, UUID storeUuid, long bootEpoch) {
     this(clusterId, member, storeUuid, bootEpoch, OptionalLong.empty());
   }
@@ -27,6 +28,6 @@ public record PeerIdentity(
   }
 
   public PeerIdentity {
-    Invariant.check(bootEpoch > 0, "boot epoch %d of member %s", bootEpoch, member);
+    Invariant.check(bootEpoch > 0, "invalid boot epoch %d for member %s", bootEpoch, member);
   }
 }

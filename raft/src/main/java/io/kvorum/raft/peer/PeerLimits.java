@@ -3,27 +3,29 @@ package io.kvorum.raft.peer;
 import io.kvorum.invariant.Invariant;
 import java.time.Duration;
 
-/// The limits of the transport.
+/// Limits and timeouts for the peer transport.
 ///
-/// @param frameBytes longest frame; a longer one closes the connection, a longer message is sent in
-///   parts
-/// @param messageBytes longest message; above the longest entry that any member may have accepted
-/// @param queueMessages messages that wait for one peer; further ones are dropped
-/// @param queueBytes encoded bytes that wait for one peer, beyond which further messages are
-///   dropped. The last message may exceed the limit, so that every message fits an empty queue
-/// @param inFlightBytes encoded bytes that were written to one connection and not yet taken by the
-///   kernel; a heartbeat has to wait for no more than these
-/// @param halfOpen incoming connections whose handshake was not accepted yet; beyond it, the oldest
-///   one of the address that has the most is closed
-/// @param handshake longest time to send or answer a handshake, and to answer an invitation for a
-///   snapshot
-/// @param firstRetry wait after the first failed attempt to connect; doubles up to `lastRetry`
-/// @param unanswered longest time for which the peer's kernel may leave data unacknowledged (epoll
-///   only)
-/// @param snapshotIdle longest time without progress on the connection of a snapshot; includes the
-///   time in which the receiver syncs and checks the files at the end
-/// @param snapshotConnections incoming connections for snapshots, of which one is served; further
-///   ones are closed
+/// @param frameBytes the maximum frame size. Larger messages are fragmented; a larger inbound frame
+///   closes the connection
+/// @param messageBytes the maximum message size; must exceed the largest entry that any member
+///   could have accepted
+/// @param queueMessages the maximum number of messages queued per peer; further messages are
+///   dropped
+/// @param queueBytes the maximum encoded bytes queued per peer; further messages are dropped. The
+///   last message can exceed the limit, so an empty queue accepts a message of any size
+/// @param inFlightBytes the maximum bytes written to a connection but not yet accepted by the
+///   kernel, which bounds how long a heartbeat waits
+/// @param halfOpen the maximum number of inbound connections without a completed handshake; above
+///   it, the oldest connection from the address with the most is closed
+/// @param handshake the timeout for sending or replying to a handshake, and for responding to a
+///   snapshot invitation
+/// @param firstRetry the backoff after the first failed connection attempt; doubles up to
+///   `lastRetry`
+/// @param unanswered how long sent data can remain unacknowledged (`TCP_USER_TIMEOUT`, epoll only)
+/// @param snapshotIdle the idle timeout for a snapshot connection, which must cover the receiver's
+///   final sync and verification
+/// @param snapshotConnections the maximum number of inbound snapshot connections, of which one is
+///   served at a time; further connections are closed
 public record PeerLimits(
     int frameBytes,
     int messageBytes,
@@ -37,46 +39,46 @@ public record PeerLimits(
     Duration unanswered,
     Duration snapshotIdle,
     int snapshotConnections) {
-  /// Every version reads frames of this length; messages up to it are sent whole.
+  /// The frame size that all versions accept. Messages up to this size are not fragmented.
   private static final int STANDARD_FRAME_BYTES = 16 << 20;
 
-  /// Room for a chunk, or for the longest list of files.
+  /// Large enough for a chunk or the longest file list.
   private static final int SNAPSHOT_FRAME_BYTES = 2 << 20;
 
   public PeerLimits {
     Invariant.check(
         frameBytes >= 1024 && frameBytes <= 1 << 28,
-        "%d bytes are no usable limit for a frame",
+        "frame size limit %d is out of range",
         frameBytes);
     Invariant.check(
         messageBytes >= frameBytes,
-        "the limit for messages, %d bytes, is below that for frames, %d bytes",
+        "message size limit %d is below the frame size limit %d",
         messageBytes,
         frameBytes);
+    Invariant.check(queueMessages > 0 && queueBytes > 0, "queue limits must be positive");
     Invariant.check(
-        queueMessages > 0 && queueBytes > 0, "the limits of the queue must be above zero");
-    Invariant.check(inFlightBytes >= 1024, "%d bytes in flight are too few", inFlightBytes);
-    Invariant.check(halfOpen > 0, "at least one half-open connection must be allowed");
+        inFlightBytes >= 1024, "in-flight limit of %d bytes is too small", inFlightBytes);
+    Invariant.check(halfOpen > 0, "pending handshake limit must be positive");
     Invariant.check(
-        handshake.isPositive() && unanswered.isPositive(), "every timeout must be above zero");
+        handshake.isPositive() && unanswered.isPositive(), "all timeouts must be positive");
     Invariant.check(
         snapshotIdle.isPositive() && snapshotConnections > 0,
-        "at least one snapshot must be allowed, and time for it");
+        "snapshot idle timeout and connection limit must be positive");
     Invariant.check(
         firstRetry.isPositive() && lastRetry.compareTo(firstRetry) >= 0,
-        "the last wait before a retry, %2$s, is below the first, %1$s",
+        "max backoff %2$s is below the initial backoff %1$s",
         firstRetry,
         lastRetry);
   }
 
-  /// The longest frame on a snapshot connection.
+  /// The maximum frame size on a snapshot connection.
   int snapshotFrameBytes() {
     return Math.min(frameBytes, SNAPSHOT_FRAME_BYTES);
   }
 
-  /// Limits for networks of at least some Mbit/s.
+  /// Returns the default limits, suitable for links of a few Mbit/s or more.
   ///
-  /// @param messageBytes as in [PeerLimits]
+  /// @param messageBytes see [PeerLimits]
   public static PeerLimits standard(int messageBytes) {
     return new PeerLimits(
         STANDARD_FRAME_BYTES,

@@ -29,7 +29,7 @@ final class PeerLink {
   private volatile boolean takesMessages; // whether there is a connection
 
   private @Nullable MessageConnection connection; // null unless connected
-  private @Nullable MessageConnection theirs; // the newest one that the peer has opened
+  private @Nullable MessageConnection theirs; // the latest one opened by the peer
   private boolean isClosed;
 
   PeerLink(PeerLinks links, MemberId peer, Backoff backoff) {
@@ -48,7 +48,7 @@ final class PeerLink {
 
   /// Queues the message, or drops it and reports the peer as unreachable. Never blocks.
   ///
-  /// @return false if it was dropped
+  /// @return false if the message was dropped
   boolean send(Envelope envelope) {
     if (!takesMessages) {
       drop();
@@ -57,7 +57,7 @@ final class PeerLink {
     return send(WireCodec.encode(envelope));
   }
 
-  /// As above, for a message that is already encoded.
+  /// Queues an already encoded message, with the same semantics.
   boolean send(io.kvorum.raft.proto.Envelope message) {
     int maxBytes = links.sockets().limits().messageBytes();
     if (message.getSerializedSize() > maxBytes) {
@@ -65,7 +65,7 @@ final class PeerLink {
           .addKeyValue("peer", peer)
           .addKeyValue("bytes", message.getSerializedSize())
           .addKeyValue("limit", maxBytes)
-          .log("message to a peer is too long and is dropped");
+          .log("dropping oversized message to peer");
       drop();
       return false;
     }
@@ -78,16 +78,16 @@ final class PeerLink {
   }
 
   private void ping(long number) {
-    // If it is lost, the next one follows.
+    // A dropped ping is harmless; another one follows.
     send(WireCodec.encodePing(links.self().member(), peer, number));
   }
 
-  /// Answers a ping of the peer. Any thread.
+  /// Replies to a ping from the peer. Thread-safe.
   void pinged(long number) {
-    send(WireCodec.encodePong(links.self().member(), peer, number)); // likewise
+    send(WireCodec.encodePong(links.self().member(), peer, number)); // best effort
   }
 
-  /// The peer has answered a ping. Any thread.
+  /// Handles a pong from the peer. Thread-safe.
   void ponged(long number) {
     links.sockets().onLoop(() -> pings.answered(number));
   }
@@ -103,7 +103,7 @@ final class PeerLink {
     }
   }
 
-  /// Makes the event loop send the queued messages.
+  /// Schedules a queue drain on the event loop.
   void wake() {
     if (isDrainScheduled.compareAndSet(false, true)) {
       links.sockets().onLoop(this::drain);
@@ -125,14 +125,14 @@ final class PeerLink {
         isReportedUnreachable.set(false);
       }
     } catch (OutOfMemoryError e) {
-      open.end("no memory for a buffer: " + e.getMessage());
+      open.end("failed to allocate a buffer: " + e.getMessage());
     } catch (RuntimeException e) {
       open.end("a message could not be encoded");
       links.listener().failed(e);
     }
   }
 
-  /// Where the peer is to be found from now on.
+  /// Updates the peer's addresses.
   void locate(List<PeerAddress> where) {
     if (isClosed) {
       return;
@@ -143,15 +143,15 @@ final class PeerLink {
     }
   }
 
-  /// The peer has just connected to this member, so it is running. The next attempt to connect to
-  /// it is made at once.
+  /// Handles an inbound connection from the peer. This proves that the peer is up, so it is dialed
+  /// immediately.
   void appeared() {
     if (!isConnected()) {
       dialler.hurry();
     }
   }
 
-  /// The peer uses the connection that it has opened, so this member may use it, too.
+  /// Registers an inbound connection that the peer is actively using as a fallback for sending.
   void offered(MessageConnection open) {
     theirs = open;
     if (!isConnected() && dialler.hasFailed() && fallsBack()) {
@@ -159,20 +159,20 @@ final class PeerLink {
     }
   }
 
-  /// Uses the connection that the peer has opened, because none of its addresses can be connected
-  /// to. Returns false if there is none.
+  /// Falls back to the peer's inbound connection when none of its addresses can be dialed. Returns
+  /// false if there is no usable one.
   boolean fallsBack() {
     if (theirs == null || !theirs.isWritable() || !dialler.allows(theirs)) {
       return false;
     }
     LOG.atInfo()
         .addKeyValue("peer", peer)
-        .log("messages to peer use the connection that it has opened");
+        .log("messages to peer use the connection opened by the peer");
     use(theirs);
     return true;
   }
 
-  /// This member has connected to the peer.
+  /// Starts sending on `open`.
   void use(MessageConnection open) {
     queue.clear(); // a racing sender may have queued a message for the previous connection
     isReportedUnreachable.set(false);
@@ -184,7 +184,7 @@ final class PeerLink {
     wake();
   }
 
-  /// The connection that this link uses has ended.
+  /// Handles the closing of the active connection.
   void ended(MessageConnection ending, String reason) {
     connection = null;
     pings.end();
@@ -196,7 +196,7 @@ final class PeerLink {
     LOG.atInfo()
         .addKeyValue("peer", peer)
         .addKeyValue("reason", reason)
-        .log("connection to peer ended");
+        .log("connection to peer closed");
     links.listener().disconnected(peer, Direction.OUTGOING);
     if (!isClosed) {
       dialler.lost(ending);
@@ -218,16 +218,16 @@ final class PeerLink {
     isClosed = true;
     dialler.rest();
     if (connection != null) {
-      connection.end("the peer is no longer a member, or this one stops");
+      connection.end("the peer was removed or this member is shutting down");
     }
   }
 
-  /// The number of messages that wait.
+  /// The number of queued messages.
   int queuedMessages() {
     return queue.messages();
   }
 
-  /// The encoded bytes of the messages that wait.
+  /// The total encoded size of the queued messages.
   long queuedBytes() {
     return queue.bytes();
   }

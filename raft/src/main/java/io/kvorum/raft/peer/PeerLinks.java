@@ -18,11 +18,11 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// The connections for messages. There is a [PeerLink] for every other member, which sends to it.
-/// The messages of a peer are taken from one connection at a time, so that they keep their order.
+/// Manages the message connections to all peers, with one [PeerLink] per peer for sending. Inbound
+/// messages are accepted from only one connection per peer at a time, which preserves their order.
 ///
-/// Any thread may call the public methods; those that the thread `raft` calls never wait. All
-/// others are called by the event loop.
+/// Public methods are thread-safe, and those called by the `raft` thread never block. All other
+/// methods run on the event loop.
 public final class PeerLinks implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(PeerLinks.class);
 
@@ -35,22 +35,22 @@ public final class PeerLinks implements AutoCloseable {
   @GuardedBy("changing")
   private boolean isClosed;
 
-  /// Changes only in its backup fingerprint.
+  /// Only the backup fingerprint ever changes.
   private volatile PeerIdentity self;
 
-  /// Replaced as a whole.
+  /// Copy-on-write.
   private volatile Map<MemberId, PeerLink> links = Map.of();
 
-  /// Likewise.
+  /// Copy-on-write.
   private volatile Map<MemberId, List<PeerAddress>> addresses = Map.of();
 
-  /// Takes the messages of the peers; null until this member listens.
+  /// Receives inbound messages; null until this member is listening.
   private volatile @Nullable PeerServer server;
 
-  /// The connection over which each peer sends. Owned by the event loop.
+  /// The connection that each peer currently sends on. Confined to the event loop.
   private final Map<MemberId, MessageConnection> incoming = new TreeMap<>();
 
-  /// @param random spreads reconnects over time; used by the event loop only
+  /// @param random the source of reconnect jitter; used only on the event loop
   PeerLinks(PeerIdentity self, PeerSockets sockets, PeerListener listener, RandomGenerator random) {
     this.self = self;
     this.sockets = sockets;
@@ -75,10 +75,10 @@ public final class PeerLinks implements AutoCloseable {
     return unknownPeers;
   }
 
-  /// Sends a message to its receiver, or drops it. A peer without a connection or without room is
+  /// Sends a message on a best-effort basis. A peer that is disconnected or whose queue is full is
   /// reported as unreachable. Never blocks.
   ///
-  /// @return false if the message was dropped: it will certainly not arrive
+  /// @return false if the message was dropped and is guaranteed not to arrive
   public boolean send(Envelope envelope) {
     PeerLink link = links.get(envelope.to());
     if (link != null) {
@@ -88,17 +88,17 @@ public final class PeerLinks implements AutoCloseable {
     return false;
   }
 
-  /// Sends a note of at most [WireCodec#NOTE_BYTES] to the server of a member. The note does not
-  /// overtake earlier messages, except heartbeats. Never blocks.
+  /// Sends an opaque server message of at most [WireCodec#NOTE_BYTES] to a member. It is ordered
+  /// after all earlier messages except heartbeats. Never blocks.
   ///
-  /// @return false if the note was dropped: it will certainly not arrive
+  /// @return false if the message was dropped and is guaranteed not to arrive
   public boolean send(MemberId to, ByteString note) {
     return send(to, WireCodec.encodeNote(self.member(), to, note));
   }
 
-  /// Asks a member to open a connection for a snapshot. Any thread.
+  /// Asks a peer to open a snapshot connection to this member. Thread-safe.
   ///
-  /// @return false if it is not connected
+  /// @return false if the peer is not connected
   boolean invite(MemberId peer) {
     return send(peer, WireCodec.encodeInvitation(self.member(), peer));
   }
@@ -112,10 +112,10 @@ public final class PeerLinks implements AutoCloseable {
     return false;
   }
 
-  /// Sets who the peers are from now on, and where. This member connects to new ones, and closes
-  /// its connections to everybody else, and those to addresses that are no longer listed. Encrypted
-  /// addresses are tried first. Give names unresolved, they are looked up at each attempt. This
-  /// member itself is passed over.
+  /// Replaces the set of peers and their addresses. Dials new peers, and closes connections to
+  /// removed peers and to addresses that are no longer listed. Encrypted addresses are tried first.
+  /// Pass hostnames unresolved so that they are resolved on each attempt. An entry for this member
+  /// is ignored.
   public void update(Map<MemberId, List<PeerAddress>> peers) {
     synchronized (changing) {
       if (isClosed) {
@@ -137,8 +137,8 @@ public final class PeerLinks implements AutoCloseable {
     }
   }
 
-  /// Sets the fingerprint of this member's state, after a snapshot has replaced it. If it has
-  /// changed, the open connections were accepted for another state, so they are all reopened.
+  /// Updates the backup fingerprint after a snapshot has replaced this member's state. If it
+  /// changed, all connections are reopened, since they were validated against the old state.
   public void updateBackupFingerprint(OptionalLong fingerprint) {
     synchronized (changing) {
       if (!fingerprint.equals(self.backupFingerprint())) {
@@ -154,12 +154,12 @@ public final class PeerLinks implements AutoCloseable {
     links.values().forEach(link -> link.reconnect(reason));
   }
 
-  /// Where a peer is to be found, as told last; nowhere if it is none.
+  /// The peer's addresses as of the last update; empty for an unknown peer.
   public List<PeerAddress> addressesOf(MemberId peer) {
     return addresses.getOrDefault(peer, List.of());
   }
 
-  /// Closes the links to all peers. The event loop remains the caller's.
+  /// Closes all links. Does not shut down the event loop.
   @Override
   public void close() {
     synchronized (changing) {
@@ -202,19 +202,19 @@ public final class PeerLinks implements AutoCloseable {
         });
   }
 
-  /// Passes the messages of the peers on to `port` from now on. Any thread.
+  /// Sets the server that receives inbound messages. Thread-safe.
   void receiveAt(PeerServer port) {
     server = port;
   }
 
   private PeerServer port() {
-    return Objects.requireNonNull(server, "no peer is accepted before this member listens");
+    return Objects.requireNonNull(server, "the peer server is not listening yet");
   }
 
-  /// Checks the identity of a peer to which this member has connected, and makes it durable. Only
-  /// then may the peer send over that connection.
+  /// Validates and persists the identity of a dialed peer. The peer cannot send on that connection
+  /// until this succeeds.
   ///
-  /// @param then called by the event loop; the argument is true if the peer may send
+  /// @param then called on the event loop with true if the peer is allowed to send
   void identify(HandshakeReply reply, Consumer<Boolean> then) {
     Optional<PeerIdentity> peer = Handshakes.identityOf(reply);
     PeerServer judge = server;
@@ -230,7 +230,7 @@ public final class PeerLinks implements AutoCloseable {
                     sockets.onLoop(() -> then.accept(verdict == HandshakeRule.Verdict.ACCEPTED)));
   }
 
-  /// A peer has opened a connection, and its handshake was accepted.
+  /// Handles an inbound connection whose handshake was accepted.
   void accepted(MessageConnection connection) {
     sendsOver(connection);
     LOG.atInfo().addKeyValue("peer", connection.peer()).log("peer connected");
@@ -242,7 +242,7 @@ public final class PeerLinks implements AutoCloseable {
     }
   }
 
-  /// The first message of a peer has arrived on this connection.
+  /// Handles the first message received on a connection.
   void heard(MessageConnection connection) {
     PeerLink link = links.get(connection.peer());
     if (connection.dialled().isPresent()) {
@@ -252,17 +252,17 @@ public final class PeerLinks implements AutoCloseable {
     }
   }
 
-  /// The peer sends over this connection from now on. Nothing more is taken from the one before.
+  /// Makes this the peer's current sending connection and stops reading from the previous one.
   private void sendsOver(MessageConnection connection) {
     MessageConnection before = incoming.get(connection.peer());
     if (before != null) {
-      before.end("the peer uses another connection");
+      before.end("superseded by another connection");
     }
     incoming.put(connection.peer(), connection);
     listener.connected(connection.peer(), Direction.INCOMING);
   }
 
-  /// A connection has ended.
+  /// Handles a closed connection.
   void ended(MessageConnection connection) {
     unknownPeers.remove(connection);
     if (incoming.remove(connection.peer(), connection)) {
@@ -279,7 +279,7 @@ public final class PeerLinks implements AutoCloseable {
     port().deliver(from, note);
   }
 
-  /// `from` has sent a ping, and waits for the answer.
+  /// Handles a ping from `from`.
   void pinged(MemberId from, long number) {
     PeerLink link = links.get(from);
     if (link != null) {
@@ -287,7 +287,7 @@ public final class PeerLinks implements AutoCloseable {
     }
   }
 
-  /// `from` has answered a ping.
+  /// Handles a pong from `from`.
   void ponged(MemberId from, long number) {
     PeerLink link = links.get(from);
     if (link != null) {
@@ -295,12 +295,12 @@ public final class PeerLinks implements AutoCloseable {
     }
   }
 
-  /// `from` has a snapshot for this member, and asks for a connection.
+  /// Handles a request from `from` to open a connection so that it can send a snapshot.
   void invited(MemberId from) {
     port().fetchSnapshot(from);
   }
 
-  /// For tests: the link to a peer, or null.
+  /// Returns the link to a peer, or null. Visible for testing.
   @Nullable PeerLink link(MemberId peer) {
     return links.get(peer);
   }

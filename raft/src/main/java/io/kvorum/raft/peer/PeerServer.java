@@ -33,11 +33,11 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// The peer port. It checks who connects, answers HTTP requests, and receives snapshots.
-/// Connections for messages go to [PeerLinks] once their handshake is accepted.
+/// Listens on the peer port: validates connecting peers, serves HTTP requests, and receives
+/// snapshots. Message connections are passed to [PeerLinks] once their handshake is accepted.
 ///
-/// The event loop owns everything here but the file about the peers: identities are judged on the
-/// thread `peer-files`, one after the other.
+/// Confined to the event loop, except for the known-peers file: identities are validated
+/// sequentially on the `peer-files` thread.
 public final class PeerServer implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(PeerServer.class);
 
@@ -50,18 +50,18 @@ public final class PeerServer implements AutoCloseable {
   private final List<SocketAddress> bound = new ArrayList<>();
   private int snapshotConnections;
 
-  /// What the peer port needs from its member.
+  /// The state and callbacks that the member supplies to the server.
   ///
-  /// @param known owned by the server from here on
-  /// @param isRemoved called by the thread `peer-files`
-  /// @param consumer receives the messages of the peers, in order for each peer; called by the
-  ///   event loop, must not block
-  /// @param notes receives the notes of the peers' servers and their senders, in order with the
-  ///   messages; called by the event loop, must not block
-  /// @param pages returns the JSON body for the path of an HTTP GET, if the path exists; called by
-  ///   the event loop, must not block
-  /// @param snapshots receives connections for snapshots, each on a thread of its own
-  /// @param voters returns the voters of the cluster; called by the event loop, must not block
+  /// @param known the server takes ownership of it
+  /// @param isRemoved called on the `peer-files` thread
+  /// @param consumer receives Raft messages, in order per peer; called on the event loop and must
+  ///   not block
+  /// @param notes receives server messages and their senders, ordered with the Raft messages;
+  ///   called on the event loop and must not block
+  /// @param pages returns the JSON body for an HTTP GET path, or empty if the path is unknown;
+  ///   called on the event loop and must not block
+  /// @param snapshots serves snapshot connections, each on a dedicated thread
+  /// @param voters returns the cluster's voters; called on the event loop and must not block
   public record Member(
       KnownPeers known,
       Predicate<MemberId> isRemoved,
@@ -70,7 +70,7 @@ public final class PeerServer implements AutoCloseable {
       Function<String, Optional<String>> pages,
       Optional<SnapshotInbox> snapshots,
       Supplier<Set<MemberId>> voters) {
-    /// A member that accepts no snapshots and does not name the voters.
+    /// Creates a context that accepts no snapshots and reports no voters.
     public Member(
         KnownPeers known,
         Predicate<MemberId> isRemoved,
@@ -80,12 +80,12 @@ public final class PeerServer implements AutoCloseable {
       this(known, isRemoved, consumer, notes, pages, Optional.empty(), Set::of);
     }
 
-    /// The same member, with an inbox for snapshots.
+    /// Returns a copy that passes snapshot connections to `inbox`.
     public Member withSnapshots(SnapshotInbox inbox) {
       return new Member(known, isRemoved, consumer, notes, pages, Optional.of(inbox), voters);
     }
 
-    /// The same member, which also tells removed members who the voters are.
+    /// Returns a copy that reports the current voters to removed members.
     public Member withVoters(Supplier<Set<MemberId>> who) {
       return new Member(known, isRemoved, consumer, notes, pages, snapshots, who);
     }
@@ -102,11 +102,11 @@ public final class PeerServer implements AutoCloseable {
     this.channels = new DefaultChannelGroup(links.sockets().loop(), true);
   }
 
-  /// Listens on all addresses.
+  /// Binds to all addresses.
   ///
-  /// @param links get the messages and connections of the peers
-  /// @param snapshots opens connections to the peers that cannot open them
-  /// @throws IOException if one of the addresses cannot be used; then the server listens on none
+  /// @param links receives peer connections and messages
+  /// @param snapshots opens snapshot connections on behalf of peers that cannot dial this member
+  /// @throws IOException if any address cannot be bound, in which case none remains bound
   static PeerServer bind(
       List<PeerAddress> addresses, Member member, PeerLinks links, SnapshotDialler snapshots)
       throws IOException {
@@ -124,14 +124,14 @@ public final class PeerServer implements AutoCloseable {
     return server;
   }
 
-  /// The addresses on which the server listens, with their real ports.
+  /// The bound addresses, with their actual ports.
   public List<SocketAddress> addresses() {
     return List.copyOf(bound);
   }
 
-  /// Stops listening and closes all connections that peers have opened. Messages that have arrived
-  /// on them are passed on before this returns, and none afterwards. The event loop remains the
-  /// caller's. Must not be called on it.
+  /// Stops listening and closes all inbound connections. Messages already received are delivered
+  /// before this returns, and none afterward. Does not shut down the event loop and must not be
+  /// called on it.
   @Override
   public void close() {
     channels.close().awaitUninterruptibly();
@@ -154,27 +154,27 @@ public final class PeerServer implements AutoCloseable {
         new HttpServerCodec(), new HttpAnswers(links.self(), member.pages(), halfOpen));
   }
 
-  /// Whether the certificate on the connection may speak for the peer.
+  /// Whether the connection's certificate, if any, is valid for `peer`.
   boolean isCertified(MemberId peer, Channel channel) {
     return !PeerSockets.isEncrypted(channel)
         || links.sockets().encryption().speaksFor(channel, links.addressesOf(peer));
   }
 
-  /// Judges the identity of a peer, and makes it durable if it is accepted. Any thread. The result
-  /// completes on the thread `peer-files`. It fails if the identity could not be stored.
+  /// Validates a peer's identity and persists it if accepted. Thread-safe. The future completes on
+  /// the `peer-files` thread, and fails if the identity cannot be persisted.
   CompletableFuture<Verdict> judge(int version, PeerIdentity peer) {
     CompletableFuture<Verdict> verdict = new CompletableFuture<>();
     try {
       files.execute(() -> judgeNow(version, peer, verdict));
     } catch (RejectedExecutionException e) {
-      verdict.completeExceptionally(new IOException("this member stops", e));
+      verdict.completeExceptionally(new IOException("this member is shutting down", e));
     }
     return verdict;
   }
 
   private void judgeNow(int version, PeerIdentity peer, CompletableFuture<Verdict> result) {
     if (result.isCancelled()) {
-      return; // the connection has closed while it waited
+      return; // the connection closed while this was queued
     }
     try {
       HandshakeRule rule = new HandshakeRule(links.self(), member.isRemoved());
@@ -188,21 +188,20 @@ public final class PeerServer implements AutoCloseable {
       }
       result.complete(verdict);
     } catch (IOException | RuntimeException e) {
-      LOG.atError().setCause(e).log("cannot write the file of known peers");
+      LOG.atError().setCause(e).log("failed to write the known-peers file");
       links.listener().failed(e);
       result.completeExceptionally(new IOException("its identity could not be stored", e));
     }
   }
 
-  /// Uses a connection that a peer has opened because this member has a snapshot for it. Returns
-  /// false if no snapshot may be sent over it.
+  /// Uses a connection that a peer opened in response to a snapshot invitation. Returns false if no
+  /// snapshot can be sent on it.
   boolean sendSnapshot(MemberId peer, SnapshotChannel connection) {
     return (connection.isEncrypted() || PeerAddress.allowPlainText(links.addressesOf(peer)))
         && snapshots.arrived(peer, connection);
   }
 
-  /// A peer has a snapshot for this member, but cannot connect to it. So this member connects to
-  /// the peer.
+  /// Dials a peer that has a snapshot for this member but cannot connect to it.
   void fetchSnapshot(MemberId peer) {
     receiveSnapshot(peer, this::openInvited)
         .ifPresent(
@@ -230,17 +229,17 @@ public final class PeerServer implements AutoCloseable {
     }
   }
 
-  /// Receives a snapshot on a thread of its own.
+  /// Receives a snapshot on a dedicated thread.
   ///
-  /// @param source opens the connection, and may block
-  /// @return why this is not possible now; empty if it is
+  /// @param source opens the connection; can block
+  /// @return the reason if a snapshot cannot be received now, otherwise empty
   Optional<String> receiveSnapshot(MemberId peer, SnapshotNetwork source) {
     Optional<SnapshotInbox> inbox = member.snapshots();
     if (inbox.isEmpty()) {
       return Optional.of("this member accepts no snapshots");
     }
     if (snapshotConnections == links.sockets().limits().snapshotConnections()) {
-      return Optional.of("there are too many connections for snapshots");
+      return Optional.of("too many snapshot connections");
     }
     snapshotConnections++;
     Thread.ofPlatform()

@@ -32,17 +32,16 @@ import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Opens the sockets of the transport. They all use one event loop, and have the options that epoll
-/// and NIO loops need. Whatever comes from or goes to an encrypted address is encrypted here. Safe
-/// for any thread.
+/// Creates the transport's sockets on a single event loop, applying the channel options for epoll
+/// or NIO and setting up TLS for encrypted addresses. Thread-safe.
 ///
-/// Only epoll can tell the kernel how long data may stay unacknowledged. With NIO, a connection
-/// across a healed partition recovers only when TCP tries again, which can take two minutes.
+/// `TCP_USER_TIMEOUT` is available only with epoll. With NIO, a connection across a healed
+/// partition recovers only at the next TCP retransmission, which can take two minutes.
 final class PeerSockets {
   private static final Logger LOG = LoggerFactory.getLogger(PeerSockets.class);
 
-  /// Time for TCP to connect. The kernel repeats a lost request after one second. To wait much
-  /// longer would only delay the attempt at the next address.
+  /// The kernel retransmits a lost SYN after one second. Waiting much longer would only delay
+  /// trying the next address.
   private static final Duration CONNECT = Duration.ofSeconds(2);
 
   private static final AttributeKey<Traffic> TRAFFIC =
@@ -71,27 +70,26 @@ final class PeerSockets {
     return encryption;
   }
 
-  /// For the event loop only.
+  /// Must be used only on the event loop.
   RejectionLog rejections() {
     return rejections;
   }
 
-  /// Runs a task on the event loop, unless the loop has ended.
+  /// Runs a task on the event loop, or drops it if the loop has shut down.
   void onLoop(Runnable task) {
     try {
       loop.execute(task);
     } catch (RejectedExecutionException e) {
-      LOG.atDebug().log("the event loop has ended before a connection was handled");
+      LOG.atDebug().log("dropping task because the event loop has shut down");
     }
   }
 
-  /// An address whose name has been looked up, and what encrypts a connection to it.
+  /// A resolved address and the TLS initializer for connections to it.
   record Destination(PeerAddress address, Consumer<Channel> encryption) {}
 
-  /// Looks up the name of an address, which can take as long as a name server likes. So no event
-  /// loop may call this.
+  /// Resolves an address. Blocks on DNS, so it must not be called on an event loop.
   ///
-  /// @param round selects one of the addresses that the name has
+  /// @param round selects among the hostname's addresses
   Destination find(PeerAddress address, int round) throws IOException {
     return new Destination(
         address.resolved(round),
@@ -128,7 +126,7 @@ final class PeerSockets {
         .connect(target);
   }
 
-  /// Listens on an address whose name is resolved. A socket file must not exist.
+  /// Listens on a resolved address. For a Unix domain socket, the file must not exist.
   ///
   /// @param handlers adds the handlers to each accepted channel, on the event loop
   ChannelFuture listen(PeerAddress address, Consumer<Channel> handlers) {
@@ -183,19 +181,18 @@ final class PeerSockets {
     };
   }
 
-  /// Whether nobody on the way can read what this channel carries.
+  /// Whether the channel uses TLS.
   static boolean isEncrypted(Channel channel) {
     return channel.attr(TRAFFIC).get() == Traffic.ENCRYPTED;
   }
 
-  /// Whether a failure costs only the connection: the network has failed, or a buffer could not be
-  /// allocated. Anything else is a bug, and stops the member.
+  /// Whether a failure affects only the connection, as with a network error or a failed buffer
+  /// allocation. Anything else is a bug and stops the member.
   static boolean isRecoverable(Throwable reason) {
     return reason instanceof IOException || reason instanceof OutOfMemoryError;
   }
 
-  /// The failure of the network behind an exception of a channel, or the exception itself.
-  /// Encryption wraps its failures.
+  /// Unwraps a channel exception to its underlying cause, since the TLS handler wraps its failures.
   static Throwable reasonOf(Throwable cause) {
     return cause instanceof DecoderException && cause.getCause() != null ? cause.getCause() : cause;
   }

@@ -14,15 +14,15 @@ import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/// The whole transport on one event loop with its own thread, `peer`. It uses native epoll where
-/// that library loads, and NIO elsewhere.
+/// The peer transport, running on a single event loop thread named `peer`. Uses native epoll if
+/// available, otherwise NIO.
 public final class PeerTransport implements AutoCloseable {
   private static final long STOP_SECONDS = 5;
 
   private final EventLoopGroup group;
   private final PeerLinks links;
   private final SnapshotDialler snapshots;
-  private @Nullable PeerServer server; // null until it listens
+  private @Nullable PeerServer server; // null until listen()
 
   private PeerTransport(EventLoopGroup group, PeerLinks links) {
     this.group = group;
@@ -32,9 +32,9 @@ public final class PeerTransport implements AutoCloseable {
             links::self, links.sockets(), links::addressesOf, links::invite, links.listener());
   }
 
-  /// Starts the thread, without any connection.
+  /// Starts the event loop without opening any connections.
   ///
-  /// @param random spreads reconnects over time; used by the event loop only
+  /// @param random the source of reconnect jitter; used only on the event loop
   public static PeerTransport start(
       PeerIdentity self,
       PeerLimits limits,
@@ -49,27 +49,27 @@ public final class PeerTransport implements AutoCloseable {
     return new PeerTransport(group, new PeerLinks(self, sockets, listener, random));
   }
 
-  /// Sends messages to the peers.
+  /// The links for sending messages to peers.
   public PeerLinks links() {
     return links;
   }
 
-  /// Opens the connections on which snapshots are sent to the peers.
+  /// The factory for outbound snapshot connections.
   public SnapshotNetwork snapshots() {
     return snapshots;
   }
 
-  /// Opens the peer port on all addresses. May be called once, and before the links connect to any
-  /// peer: whoever is connected to connects back at once, and must find the port open.
+  /// Listens on all given addresses. Can be called only once, and must be called before any peer is
+  /// dialed, because a dialed peer immediately dials back.
   ///
-  /// @throws IOException if one of them cannot be had
+  /// @throws IOException if any address cannot be bound
   public PeerServer listen(List<PeerAddress> addresses, PeerServer.Member member)
       throws IOException {
     server = PeerServer.bind(addresses, member, links, snapshots);
     return server;
   }
 
-  /// Closes all connections and ends the thread.
+  /// Closes all connections and shuts down the event loop.
   @Override
   public void close() {
     PeerServer listener = server;

@@ -6,10 +6,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
-/// Sends a ping every second while the peer is connected, and measures the time until the answer.
-/// Only the answer to the newest ping counts. Owned by the event loop of the link.
+/// Measures round-trip time by pinging a connected peer once per second. Only the reply to the
+/// latest ping is counted. Confined to the link's event loop.
 final class Pings {
-  /// Rare enough to cost nothing, often enough for a histogram that is read every few minutes.
+  /// Negligible overhead, yet enough samples for a histogram that is scraped every few minutes.
   private static final long INTERVAL_MILLIS = 1_000;
 
   private final EventLoop loop;
@@ -20,9 +20,10 @@ final class Pings {
   private long sentNanos;
   private boolean isAwaited;
 
-  /// @param firstNumber differs from the numbers of earlier boots, whose answers may still arrive
-  /// @param sender sends a ping with this number
-  /// @param roundTrips receives the duration of each round trip in nanoseconds
+  /// @param firstNumber must not collide with ping numbers from earlier boots, whose replies can
+  ///   still arrive
+  /// @param sender sends a ping with the given number
+  /// @param roundTrips receives each round-trip time in nanoseconds
   Pings(EventLoop loop, long firstNumber, LongConsumer sender, LongConsumer roundTrips) {
     this.loop = loop;
     this.number = firstNumber;
@@ -30,13 +31,13 @@ final class Pings {
     this.roundTrips = roundTrips;
   }
 
-  /// The peer is connected.
+  /// Starts pinging when the peer connects.
   void begin() {
     end();
     next = loop.scheduleAtFixedRate(this::ping, 0, INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
   }
 
-  /// The peer is no longer connected.
+  /// Stops pinging when the peer disconnects.
   void end() {
     isAwaited = false;
     if (next != null) {
@@ -51,7 +52,7 @@ final class Pings {
     sender.accept(number);
   }
 
-  /// The answer to a ping has arrived.
+  /// Handles the reply to a ping.
   void answered(long answeredNumber) {
     if (isAwaited && answeredNumber == number) {
       isAwaited = false;

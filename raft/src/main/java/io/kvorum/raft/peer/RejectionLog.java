@@ -5,8 +5,8 @@ import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Logs why peer connections are rejected, at a rate that cannot fill a disk or stall the event
-/// loop. Lines beyond the limit are only counted. Owned by the event loop.
+/// Logs rejected peer connections, rate-limited so that they cannot fill the disk or stall the
+/// event loop. Rejections over the limit are only counted. Confined to the event loop.
 final class RejectionLog {
   static final int LINES_PER_MINUTE = 100;
 

@@ -18,14 +18,13 @@ import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
-/// Lets a thread send and receive the messages of a snapshot with calls that block. It comes after
-/// a [FrameDecoder]. It reads from the socket only when the thread asks for a frame and few frames
-/// wait, and it limits the bytes that are sent and not yet written.
+/// A blocking [SnapshotConnection] over a Netty channel, placed after a [FrameDecoder]. It applies
+/// backpressure in both directions: it reads from the socket only when the caller requests a frame
+/// and few are buffered, and it limits the outbound bytes in flight.
 ///
-/// One thread sends and receives; the event loop fills and empties the queues; any thread may
-/// close.
+/// One thread sends and receives while the event loop services the queues. Any thread can close it.
 final class SnapshotChannel extends ChannelInboundHandlerAdapter implements SnapshotConnection {
-  /// While fewer frames than this wait, the socket is read ahead of the thread.
+  /// The socket is read ahead while fewer than this many frames are buffered.
   private static final int AHEAD = 2;
 
   private final Channel channel;
@@ -35,7 +34,7 @@ final class SnapshotChannel extends ChannelInboundHandlerAdapter implements Snap
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition changed = lock.newCondition();
 
-  // Holds at most AHEAD frames, and those that one more read of the socket brings.
+  // Holds at most READ_AHEAD_FRAMES frames, plus those from one more socket read.
   @GuardedBy("lock")
   private final Queue<byte[]> frames = new ArrayDeque<>();
 
@@ -45,7 +44,7 @@ final class SnapshotChannel extends ChannelInboundHandlerAdapter implements Snap
   @GuardedBy("lock")
   private @Nullable String end;
 
-  /// @param listener is told how many bytes are sent and received
+  /// @param listener notified of bytes sent and received
   SnapshotChannel(Channel channel, MemberId peer, PeerLimits limits, PeerListener listener) {
     this.channel = channel;
     this.peer = peer;
@@ -64,14 +63,14 @@ final class SnapshotChannel extends ChannelInboundHandlerAdapter implements Snap
     try {
       frame = SnapshotCodec.encode(message, channel.alloc());
     } catch (OutOfMemoryError e) {
-      throw new IOException("no memory for a buffer", e);
+      throw new IOException("failed to allocate a buffer", e);
     }
-    int bytes = frame.readableBytes(); // write() takes the frame over
+    int bytes = frame.readableBytes(); // write() takes ownership of the frame
     write(frame);
     listener.sent(peer, bytes);
   }
 
-  /// Sends a frame, including its length, once there is room.
+  /// Sends a length-prefixed frame, blocking while too many bytes are in flight.
   void write(ByteBuf frame) throws IOException {
     int bytes = frame.readableBytes();
     lock.lock();
@@ -115,10 +114,10 @@ final class SnapshotChannel extends ChannelInboundHandlerAdapter implements Snap
     return SnapshotCodec.decode(frame);
   }
 
-  /// Waits for the next frame. Frames that came before the connection ended can still be read.
+  /// Waits for the next frame. Frames received before the connection closed can still be read.
   byte[] read(Duration patience) throws IOException {
     if (hasRoom()) {
-      channel.read(); // FrameDecoder reads on until a frame is complete
+      channel.read(); // FrameDecoder keeps reading until a frame is complete
     }
     lock.lock();
     try {
@@ -147,7 +146,7 @@ final class SnapshotChannel extends ChannelInboundHandlerAdapter implements Snap
   @GuardedBy("lock")
   private void checkUsable(long nanosLeft, String otherwise) throws IOException {
     if (end != null) {
-      throw new IOException("the connection has ended: " + end);
+      throw new IOException("connection closed: " + end);
     }
     if (nanosLeft <= 0) {
       throw new IOException("the peer " + otherwise);
@@ -176,7 +175,7 @@ final class SnapshotChannel extends ChannelInboundHandlerAdapter implements Snap
 
   @Override
   public void channelInactive(ChannelHandlerContext context) {
-    end("it was closed");
+    end("channel inactive");
   }
 
   @Override
@@ -184,10 +183,10 @@ final class SnapshotChannel extends ChannelInboundHandlerAdapter implements Snap
     end(String.valueOf(PeerSockets.reasonOf(cause).getMessage()));
   }
 
-  /// Closes the connection after everything that was sent before. Does not wait.
+  /// Closes the connection after any pending writes. Does not block.
   @Override
   public void close() {
-    end("closed here");
+    end("closed locally");
   }
 
   private void end(String reason) {

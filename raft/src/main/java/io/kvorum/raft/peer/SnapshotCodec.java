@@ -22,15 +22,15 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Translates the messages of a snapshot's stream to those of `peer.proto` and back. If a part of a
-/// message is invalid, the whole message is refused.
+/// Converts snapshot stream messages to and from `peer.proto`. A message with any invalid field is
+/// rejected.
 final class SnapshotCodec {
-  /// The version of the format of a snapshot's files.
+  /// The snapshot file format version.
   private static final int FORMAT = 1;
 
   private SnapshotCodec() {}
 
-  /// Encodes a message as a frame, in memory that can be written to a socket directly.
+  /// Encodes a message as a frame in an I/O buffer.
   static ByteBuf encode(SnapshotMessage message, ByteBufAllocator allocator) throws IOException {
     SnapshotFrame wire = wire(message);
     int size = wire.getSerializedSize();
@@ -92,8 +92,8 @@ final class SnapshotCodec {
 
   /// Decodes a received frame.
   ///
-  /// @param frame must not change afterwards, because chunks are slices of it
-  /// @throws IOException if the frame breaks the protocol
+  /// @param frame must not be modified afterward, because chunks alias it
+  /// @throws IOException if the frame violates the protocol
   static SnapshotMessage decode(byte[] frame) throws IOException {
     try {
       CodedInputStream in = UnsafeByteOperations.unsafeWrap(frame).newCodedInput();
@@ -113,7 +113,7 @@ final class SnapshotCodec {
             new SnapshotMessage.Verdict(
                 wire.getVerdict().getDelivered() ? Outcome.DELIVERED : Outcome.REFUSED,
                 wire.getVerdict().getReason());
-        case MESSAGE_NOT_SET -> throw new IOException("a message of an unknown kind");
+        case MESSAGE_NOT_SET -> throw new IOException("unknown message type");
       };
     } catch (InvalidProtocolBufferException e) {
       throw new IOException("a malformed message", e);
@@ -128,17 +128,17 @@ final class SnapshotCodec {
     if (wire.getBootEpoch() <= 0
         || wire.getNumber() <= 0
         || wire.getFilesCount() > SnapshotMessage.Begin.MAX_FILES) {
-      throw new IOException("a snapshot without a name or with too many files");
+      throw new IOException("snapshot has an invalid id or too many files");
     }
     List<SnapshotFile> files = new ArrayList<>(wire.getFilesCount());
     for (SnapshotBegin.File file : wire.getFilesList()) {
       if (!SnapshotFile.isName(file.getName()) || file.getSizeBytes() < 0) {
-        throw new IOException("a snapshot with an invalid file name or size");
+        throw new IOException("snapshot has an invalid file name or size");
       }
       files.add(new SnapshotFile(file.getName(), file.getSizeBytes()));
     }
     if (!SnapshotMessage.Begin.areNamesUnique(files)) {
-      throw new IOException("a snapshot with two files of the same name");
+      throw new IOException("snapshot has duplicate file names");
     }
     return new SnapshotMessage.Begin(
         offer, new SnapshotId(offer.from(), wire.getBootEpoch(), wire.getNumber()), files);
@@ -151,6 +151,6 @@ final class SnapshotCodec {
         && envelopes.getFirst().message() instanceof SnapshotOffer) {
       return envelopes.getFirst();
     }
-    throw new IOException("a snapshot without an offer");
+    throw new IOException("snapshot has no offer");
   }
 }

@@ -20,9 +20,9 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
-/// Opens a connection for each snapshot. It tries the addresses of the peer in turn, sends the
-/// handshake and waits for the reply, all on the calling thread. If no address can be connected to,
-/// it invites the peer to open the connection, and waits for that.
+/// Opens a dedicated connection for each snapshot. Tries the peer's addresses in order and performs
+/// the handshake, blocking the calling thread. If none is reachable, it invites the peer to dial
+/// back and waits for that connection.
 final class SnapshotDialler implements SnapshotNetwork {
   private final Supplier<PeerIdentity> self;
   private final PeerSockets sockets;
@@ -30,13 +30,13 @@ final class SnapshotDialler implements SnapshotNetwork {
   private final Predicate<MemberId> invitations;
   private final PeerListener listener;
 
-  /// The peers that were invited. There is one connection for each of them at a time.
+  /// Outstanding invitations, at most one per peer.
   private final Map<MemberId, CompletableFuture<SnapshotConnection>> invited =
       new ConcurrentHashMap<>();
 
-  /// @param addresses returns the current addresses of a peer, as [PeerLinks#addressesOf] does
-  /// @param invitations invites a peer, as [PeerLinks#invite] does
-  /// @param listener is told how many bytes are sent and received
+  /// @param addresses returns a peer's current addresses; see [PeerLinks#addressesOf]
+  /// @param invitations sends an invitation to a peer; see [PeerLinks#invite]
+  /// @param listener notified of bytes sent and received
   SnapshotDialler(
       Supplier<PeerIdentity> self,
       PeerSockets sockets,
@@ -50,7 +50,7 @@ final class SnapshotDialler implements SnapshotNetwork {
     this.listener = listener;
   }
 
-  /// A connection for a snapshot, and the reply with which the peer has accepted it.
+  /// A snapshot connection and the peer's handshake reply.
   record Opened(SnapshotChannel channel, HandshakeReply reply) {}
 
   @Override
@@ -82,7 +82,7 @@ final class SnapshotDialler implements SnapshotNetwork {
     }
   }
 
-  /// Gives up waiting, unless the connection has arrived in the last moment.
+  /// Abandons the wait, unless the connection won the race with the timeout.
   private static SnapshotConnection orElse(
       CompletableFuture<SnapshotConnection> connection, IOException unreachable)
       throws IOException {
@@ -92,7 +92,8 @@ final class SnapshotDialler implements SnapshotNetwork {
     return connection.join();
   }
 
-  /// A peer has opened a connection because it was invited. Returns false if nobody waits for it.
+  /// Completes an invitation with the connection that the peer opened. Returns false if none is
+  /// pending.
   boolean arrived(MemberId peer, SnapshotConnection connection) {
     CompletableFuture<SnapshotConnection> awaited = invited.get(peer);
     return awaited != null && awaited.complete(connection);
@@ -133,19 +134,19 @@ final class SnapshotDialler implements SnapshotNetwork {
       Optional<HandshakeReply> reply = Handshakes.readReply(opened.read(limits.handshake()));
       Optional<String> flaw =
           reply.isEmpty()
-              ? Optional.of("the reply is not one to a handshake")
+              ? Optional.of("invalid handshake reply")
               : Handshakes.flawOf(reply.get(), self.get(), peer);
       if (flaw.isPresent()) {
         throw new IOException(address.socket() + ": " + flaw.get());
       }
-      decoder.allow(limits.snapshotFrameBytes()); // before the next frame is read
+      decoder.allow(limits.snapshotFrameBytes()); // must precede the next read
       return new Opened(opened, reply.orElseThrow());
     } catch (IOException | RuntimeException e) {
       opened.close();
       throw e;
     } catch (OutOfMemoryError e) {
       opened.close();
-      throw new IOException("no memory for a buffer", e);
+      throw new IOException("failed to allocate a buffer", e);
     }
   }
 }

@@ -5,14 +5,14 @@ import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.SequencedSet;
 
-/// The budget that the connections of all unknown peers share.
+/// Limits the connections and memory used by all unknown peers combined.
 ///
-/// A member must accept messages from peers outside its configuration, because its configuration
-/// may be stale (thesis §4.1). Without peer certificates, anybody can claim to be such a peer.
+/// A member must accept messages from peers outside its configuration, because that configuration
+/// can be stale (thesis §4.1). Without peer certificates, any client can claim to be such a peer.
 ///
-/// Owned by the event loop.
+/// Confined to the event loop.
 final class UnknownPeers {
-  /// More than any cluster has members.
+  /// Larger than any realistic cluster.
   static final int MAX_CONNECTIONS = 16;
 
   private final long maxBytes;
@@ -22,7 +22,7 @@ final class UnknownPeers {
     this.maxBytes = Math.max(limits.frameBytes(), limits.messageBytes() / 4);
   }
 
-  /// Adds a connection, and closes the oldest one if there are too many.
+  /// Adds a connection, closing the oldest one if the limit is exceeded.
   void add(MessageConnection connection) {
     connections.add(connection);
     if (connections.size() > MAX_CONNECTIONS) {
@@ -30,12 +30,12 @@ final class UnknownPeers {
     }
   }
 
-  /// The connection has ended, or its peer has turned out to be a member.
+  /// Stops tracking a connection that has closed or whose peer is now a known member.
   void remove(MessageConnection connection) {
     connections.remove(connection);
   }
 
-  /// Closes the connections with the longest incomplete messages until the others fit the budget.
+  /// Closes the connections with the largest partial messages until the rest fit within the budget.
   void enforceLimit() {
     while (!connections.isEmpty()
         && connections.stream().mapToLong(MessageConnection::announcedBytes).sum() > maxBytes) {

@@ -2,8 +2,8 @@ package io.kvorum.raft.peer;
 
 import java.io.IOException;
 
-/// The file of known peers cannot be used. Without it nobody would notice a peer that has lost its
-/// disk, so the member must not start. Nothing was changed.
+/// Thrown when the known-peers file cannot be used. Without it, a peer that has lost its disk would
+/// go undetected, so the member must not start. The file is left unmodified.
 public final class UnusableKnownPeersException extends IOException {
   UnusableKnownPeersException(String message) {
     super(message);

@@ -39,15 +39,16 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.stream.IntStream;
 
-/// Translates the core's messages, and notes, to those of `peer.proto`. Payloads are shared, never
-/// copied. Pure. [WireReader] translates back, and has to expect any bytes.
+/// Encodes Raft messages and server messages as `peer.proto` messages. Stateless; payloads are
+/// shared, never copied. [WireReader] decodes untrusted input in the other direction.
 public final class WireCodec {
-  /// Longest note, so that none delays the appends behind it for long.
+  /// The maximum size of a server message, which bounds how long it can delay the appends queued
+  /// behind it.
   public static final int NOTE_BYTES = 256 << 10;
 
   private WireCodec() {}
 
-  /// Encodes a message.
+  /// Encodes a Raft message.
   public static io.kvorum.raft.proto.Envelope encode(Envelope envelope) {
     var wire =
         io.kvorum.raft.proto.Envelope.newBuilder()
@@ -112,23 +113,22 @@ public final class WireCodec {
     return wire.build();
   }
 
-  /// Encodes a note.
+  /// Encodes a server message.
   static io.kvorum.raft.proto.Envelope encodeNote(MemberId from, MemberId to, ByteString note) {
-    Invariant.check(note.size() <= NOTE_BYTES, "a note of %d bytes is too long", note.size());
+    Invariant.check(
+        note.size() <= NOTE_BYTES, "server message of %d bytes is too large", note.size());
     return addressed(from, to).setNote(note).build();
   }
 
-  /// Encodes a ping.
   static io.kvorum.raft.proto.Envelope encodePing(MemberId from, MemberId to, long number) {
     return addressed(from, to).setPing(Ping.newBuilder().setNumber(number)).build();
   }
 
-  /// Encodes the answer to a ping.
   static io.kvorum.raft.proto.Envelope encodePong(MemberId from, MemberId to, long number) {
     return addressed(from, to).setPong(Pong.newBuilder().setNumber(number)).build();
   }
 
-  /// Encodes the request to open a connection for a snapshot.
+  /// Encodes a request for the peer to open a snapshot connection.
   static io.kvorum.raft.proto.Envelope encodeInvitation(MemberId from, MemberId to) {
     return addressed(from, to)
         .setSnapshotInvitation(SnapshotInvitation.getDefaultInstance())
@@ -139,7 +139,7 @@ public final class WireCodec {
     return io.kvorum.raft.proto.Envelope.newBuilder().setFrom(from.value()).setTo(to.value());
   }
 
-  /// Splits a message that is longer than a frame into parts of `partBytes`.
+  /// Splits a message that is larger than a frame into fragments of `partBytes`.
   static Iterator<io.kvorum.raft.proto.Envelope> parts(
       io.kvorum.raft.proto.Envelope message, int partBytes) {
     ByteString whole = message.toByteString();
@@ -160,40 +160,40 @@ public final class WireCodec {
 
   /// Decodes a received frame.
   ///
-  /// @param frame must not change afterwards, because payloads are slices of it
+  /// @param frame must not be modified afterward, because payloads alias it
   public static Decoded decode(byte[] frame) {
     return WireReader.read(frame);
   }
 
-  /// The content of a frame.
+  /// The decoded contents of a frame.
   public sealed interface Decoded {
-    /// Usually one message. A frame with several forwarded proposals gives as many messages, in
-    /// order.
+    /// Raft messages, usually just one. A frame with several forwarded proposals yields one message
+    /// for each, in order.
     record Messages(List<Envelope> envelopes) implements Decoded {
       public Messages {
         envelopes = List.copyOf(envelopes);
       }
     }
 
-    /// A note from the sender's server to the receiver's.
+    /// An opaque message from the sender's server layer to the recipient's.
     record Note(MemberId from, MemberId to, ByteString content) implements Decoded {}
 
-    /// A ping, which the receiver has to answer.
+    /// A ping, which the recipient must reply to.
     record Pinged(MemberId from, MemberId to, long number) implements Decoded {}
 
-    /// The answer to a ping.
+    /// The reply to a ping.
     record Ponged(MemberId from, MemberId to, long number) implements Decoded {}
 
-    /// The sender has a snapshot for the receiver, and asks it for a connection.
+    /// A request to open a connection so that the sender can stream a snapshot.
     record Invited(MemberId from, MemberId to) implements Decoded {}
 
-    /// A part of a message of `totalBytes`.
+    /// A fragment of a message of `totalBytes`.
     record Part(int totalBytes, ByteString content) implements Decoded {}
 
-    /// A message of a kind that only a later version knows. It is ignored.
+    /// A message type from a newer version, which is ignored.
     record Unknown() implements Decoded {}
 
-    /// The frame breaks the protocol. The sender has a bug, and its connection must be closed.
+    /// A protocol violation. The sender is faulty and its connection must be closed.
     record Malformed(String reason) implements Decoded {}
   }
 
@@ -253,8 +253,8 @@ public final class WireCodec {
     };
   }
 
-  /// The wire format has fewer reasons. A member without a leader does not lead either, and a
-  /// leader never refuses for the last two.
+  /// The wire format has fewer reasons: `NO_LEADER` implies `NOT_LEADER`, and a leader never
+  /// rejects a forwarded proposal for the last two.
   private static RefusedProposal.Reason reason(ProposalRefusal refusal) {
     return switch (refusal) {
       case NO_LEADER, NOT_LEADER -> RefusedProposal.Reason.NOT_LEADER;

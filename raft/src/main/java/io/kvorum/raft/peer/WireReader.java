@@ -26,10 +26,10 @@ import java.util.List;
 import java.util.NavigableSet;
 import java.util.TreeSet;
 
-/// Decodes what a peer has sent, and trusts none of it. Whatever would break an invariant of the
-/// core's values makes the whole message malformed.
+/// Decodes and validates untrusted input from a peer. Any field that would violate an invariant of
+/// the core's types makes the whole message malformed.
 ///
-/// Its exceptions never leave this class. They only end the decoding of nested messages.
+/// The private exceptions only abort nested decoding and never escape this class.
 final class WireReader {
   private WireReader() {}
 
@@ -143,7 +143,7 @@ final class WireReader {
 
   private static ByteString note(ByteString wire) throws MalformedMessage {
     if (wire.size() > WireCodec.NOTE_BYTES) {
-      throw new MalformedMessage("a note of %d bytes is too long".formatted(wire.size()));
+      throw new MalformedMessage("server message of %d bytes is too large".formatted(wire.size()));
     }
     return wire;
   }
@@ -191,7 +191,7 @@ final class WireReader {
     };
   }
 
-  /// Only commands may be forwarded, because the leader appends every forwarded payload as a
+  /// Only normal entries can be forwarded, because the leader appends every forwarded payload as a
   /// command.
   private static List<RaftMessage> forwarded(ProposalForward wire) throws UnknownKind {
     List<RaftMessage> messages = new ArrayList<>(wire.getProposalsCount());
@@ -214,7 +214,7 @@ final class WireReader {
     return messages;
   }
 
-  /// Whatever the reason is, the proposal is in no log and may be proposed again.
+  /// Regardless of the reason, the proposal was not appended and is safe to retry.
   private static ProposalRefusal refusal(RefusedProposal.Reason reason) {
     return switch (reason) {
       case NOT_LEADER, UNSPECIFIED, UNRECOGNIZED -> ProposalRefusal.NOT_LEADER;
@@ -260,7 +260,7 @@ final class WireReader {
     return new EntryId(position(wire.getTerm()), position(wire.getIndex()));
   }
 
-  /// A term, an index or a count. Values from 2^63 on are never used.
+  /// Validates a term, index or count. Values of 2^63 and above are never used.
   private static long position(long value) throws MalformedMessage {
     if (value < 0) {
       throw new MalformedMessage("a number beyond 2^63");

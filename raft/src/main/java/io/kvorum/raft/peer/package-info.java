@@ -1,23 +1,24 @@
-/// The transport between members: framed protobuf over TCP or TLS. Decision 8 describes it.
+/// The peer transport: length-prefixed protobuf frames over TCP or TLS. See decision 8.
 ///
-/// Usually there is one connection per direction. A member that cannot be connected to is answered
-/// on the connection that it has opened itself.
+/// There is normally one connection per direction. If a peer cannot be dialed, messages to it are
+/// sent over the connection that it opened.
 ///
-/// One event loop owns all connections. Files are written and names are looked up on other threads,
-/// so that a slow disk or name server never delays a heartbeat. The thread `raft` only puts
-/// messages into bounded queues. Messages may be lost, and heartbeats may overtake other messages,
-/// but nothing is ever sent twice. The transport also carries notes: bytes that the servers of two
-/// members exchange, and that have no meaning here.
+/// A single event loop owns all connections. File writes and DNS lookups run on other threads so
+/// that a slow disk or resolver never delays a heartbeat. The `raft` thread only adds messages to
+/// bounded queues. Delivery is at most once: messages can be lost, and heartbeats can overtake
+/// other messages. The transport also carries server messages, which are opaque payloads exchanged
+/// by the layer above Raft.
 ///
-/// Each snapshot has a connection of its own, for a thread that may block (`SnapshotDialler`,
+/// Each snapshot uses a dedicated connection with a blocking API (`SnapshotDialler`,
 /// `SnapshotChannel`).
 ///
-/// This is the only package of the module that knows Netty and the generated peer messages. It
-/// depends on the values of the core, on the files of `log`, and on the messages of `snapshot`. It
-/// knows no certificates: the server implements [io.kvorum.raft.peer.PeerEncryption].
+/// This is the only package in the module that uses Netty and the generated peer messages. It
+/// depends on the core's value types, the file abstractions in `log`, and the messages in
+/// `snapshot`. Certificates are handled by the server, which implements
+/// [io.kvorum.raft.peer.PeerEncryption].
 ///
 /// ```
-/// PeerLinks → PeerLink (one per peer) → PeerDialler ┐
+/// PeerLinks → PeerLink (one per peer) → PeerDialer ─┐
 ///                                                   ├→ MessageConnection ⇢ PeerLinks of the peer
 /// PeerServer (the port) → IncomingHandshake ────────┘
 /// ```

@@ -9,17 +9,17 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
 
-/// A rule for which voters must agree: any majority, or a majority of each half while the
-/// configuration is joint.
+/// Defines which voters must agree: a simple majority or, in a joint configuration, majorities of
+/// both the incoming and outgoing voters.
 public sealed interface Quorum {
-  /// The largest value that a quorum has reached. A member that has reached a value has reached all
-  /// smaller ones, too. 0 if there are no voters.
+  /// Returns the highest value that a quorum of voters has reached or exceeded, or 0 if there are
+  /// no voters.
   long reachedBy(ToLongFunction<MemberId> value);
 
-  /// The outcome of a vote in which each member has granted, refused, or not answered yet.
+  /// Returns the outcome of an election, given each voter's response so far.
   VoteOutcome outcome(Function<MemberId, VoteTally.Answer> answers);
 
-  /// Whether the members that satisfy `isPresent` contain a quorum.
+  /// Whether the members matching `isPresent` form a quorum.
   boolean isReachedBy(Predicate<MemberId> isPresent);
 
   static Quorum of(Configuration configuration) {
@@ -29,7 +29,7 @@ public sealed interface Quorum {
         : voters;
   }
 
-  /// More than half of one set of voters. A set without voters has no majority.
+  /// More than half of a set of voters. An empty set has no majority.
   record Majority(List<MemberId> voters) implements Quorum {
     public Majority {
       voters = List.copyOf(voters);
@@ -88,7 +88,7 @@ public sealed interface Quorum {
     }
   }
 
-  /// A majority of each half of a joint configuration.
+  /// Requires majorities of both the incoming and outgoing voters.
   record Joint(Majority incoming, Majority outgoing) implements Quorum {
     @Override
     public long reachedBy(ToLongFunction<MemberId> value) {

@@ -1,6 +1,6 @@
 package io.kvorum.raft.quorum;
 
-/// The state of a vote: won, lost, or open until more members answer.
+/// The result of an election: won, lost, or still awaiting votes.
 public enum VoteOutcome {
   WON,
   LOST,

@@ -4,9 +4,9 @@ import io.kvorum.raft.membership.MemberId;
 import java.util.Map;
 import java.util.TreeMap;
 
-/// The answers to one campaign. Only the first answer of each member counts (raft-E6).
+/// The votes received in one election. Only each member's first response counts (raft-E6).
 public final class VoteTally {
-  /// What a member has answered so far.
+  /// A member's response to a vote request.
   public enum Answer {
     GRANTED,
     REFUSED,

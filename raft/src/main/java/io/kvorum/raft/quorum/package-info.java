@@ -1,9 +1,10 @@
-/// The arithmetic of quorums: which index, read round or vote is supported by enough members.
+/// Quorum computations: which index, read round or vote has the support of enough members.
 ///
-/// Elections, commits, read confirmations and the leader's quorum check all use it, so that "a
-/// majority of each half" is defined in one place (Raft §6; raft-M5).
+/// Elections, commits, read confirmation and the leader's quorum check all use this package, so
+/// joint majorities are defined in one place (Raft §6; raft-M5).
 ///
-/// Pure; depends on `membership` only. Start reading at [io.kvorum.raft.quorum.Quorum].
+/// This package is pure and depends only on `membership`. Start reading at
+/// [io.kvorum.raft.quorum.Quorum].
 @NullMarked
 package io.kvorum.raft.quorum;
 

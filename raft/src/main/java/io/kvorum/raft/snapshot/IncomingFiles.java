@@ -17,9 +17,9 @@ import java.util.concurrent.FutureTask;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
-/// The files of one incoming snapshot. A file is complete once it was checked and is durable.
-/// Complete files are kept when the connection ends. While one file is being synced, the next one
-/// arrives. Used by one thread at a time.
+/// Writes the files of one incoming snapshot. A file is complete once it is verified and durable,
+/// and complete files are retained across disconnects. Each file is synced while the next one is
+/// being received. Not thread-safe.
 final class IncomingFiles {
   private final LogFiles directory;
   private final Begin begin;
@@ -28,10 +28,10 @@ final class IncomingFiles {
   private @Nullable OpenFile open;
   private Optional<Sync> sync = Optional.empty();
 
-  /// A file that is being made durable.
+  /// An in-progress fsync.
   private record Sync(int number, FutureTask<Void> task) {}
 
-  /// The file that is being received.
+  /// The file being received.
   private static final class OpenFile {
     final int number;
     final LogFile file;
@@ -45,14 +45,14 @@ final class IncomingFiles {
   }
 
   /// @param directory must be empty
-  /// @param syncs syncs one file at a time
+  /// @param syncs runs the fsyncs, one file at a time
   IncomingFiles(LogFiles directory, Begin begin, Executor syncs) {
     this.directory = directory;
     this.begin = begin;
     this.syncs = syncs;
   }
 
-  /// Whether these are the files of the snapshot that `other` announces.
+  /// Whether `other` describes the same snapshot.
   boolean isOf(Begin other) {
     return begin.id().equals(other.id()) && begin.files().equals(other.files());
   }
@@ -65,12 +65,12 @@ final class IncomingFiles {
     return complete.cardinality() == begin.files().size();
   }
 
-  /// Whether all bytes have arrived. The last file may not be durable yet.
+  /// Whether all bytes have been received. The last file might not be durable yet.
   boolean hasAllBytes() {
     return complete.cardinality() + (sync.isPresent() ? 1 : 0) == begin.files().size();
   }
 
-  /// The size of all files that are not complete.
+  /// The total size of the incomplete files.
   long missingBytes() {
     long missing = 0;
     for (int file = 0; file < begin.files().size(); file++) {
@@ -79,7 +79,7 @@ final class IncomingFiles {
     return missing;
   }
 
-  /// @throws IOException if the chunk is damaged or not the next one, or the disk fails
+  /// @throws IOException if the chunk is corrupt or out of order, or on a disk error
   void write(Chunk chunk) throws IOException {
     OpenFile target = openFor(chunk.file());
     long end = target.written + chunk.bytes().size();
@@ -98,10 +98,9 @@ final class IncomingFiles {
     target.written = end;
   }
 
-  /// Checks a file that has arrived as a whole, and begins to sync it after the file before is
-  /// durable.
+  /// Verifies a fully received file and starts syncing it once the previous file is durable.
   ///
-  /// @throws IOException if bytes are missing or damaged, or the disk fails
+  /// @throws IOException if data is missing or corrupt, or on a disk error
   void end(FileEnd end) throws IOException {
     OpenFile target = openFor(end.file());
     if (target.written != begin.files().get(end.file()).sizeBytes()) {
@@ -124,9 +123,9 @@ final class IncomingFiles {
     syncs.execute(task);
   }
 
-  /// Waits until every file that has arrived is durable, and therefore complete.
+  /// Waits until every received file is durable, and therefore complete.
   ///
-  /// @throws IOException if the disk fails
+  /// @throws IOException on a disk error
   void awaitSync() throws IOException {
     if (sync.isEmpty()) {
       return;
@@ -164,7 +163,7 @@ final class IncomingFiles {
     return complete.get(file) || sync.filter(it -> it.number() == file).isPresent();
   }
 
-  /// Deletes the file that has arrived only in part, because the connection has ended.
+  /// Deletes the partially received file after a disconnect.
   void interrupt() throws IOException {
     try {
       awaitSync();

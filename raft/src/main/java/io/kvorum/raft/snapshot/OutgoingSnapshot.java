@@ -15,9 +15,9 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 
-/// A checkpoint on the disk, and the members that still need it. Some of them are receiving it.
-/// Others were promised a snapshot, for the first time or after a failure, and the core's offer may
-/// still come. The thread `snapshots` owns it, except for what never changes.
+/// An on-disk checkpoint and the members that still need it: those currently receiving it, and
+/// those it is reserved for until the core offers it, either for the first time or after a failure.
+/// Mutable state is confined to the `snapshots` thread.
 final class OutgoingSnapshot {
   private final SnapshotId id;
   private final Path directory;
@@ -72,12 +72,12 @@ final class OutgoingSnapshot {
     return files;
   }
 
-  /// Whether this snapshot is what the member needs (raft-S1, raft-S2).
+  /// Whether this snapshot satisfies the request (raft-S1, raft-S2).
   boolean helps(SnapshotWanted wanted) {
     return index() >= wanted.minIndex() && marker.configuration().members().contains(wanted.peer());
   }
 
-  /// Keeps the checkpoint for the member until this time.
+  /// Reserves the checkpoint for `peer` until `untilNanos`.
   void keepFor(MemberId peer, long untilNanos) {
     keptUntilNanos.put(peer, untilNanos);
   }

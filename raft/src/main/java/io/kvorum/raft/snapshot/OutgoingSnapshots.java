@@ -12,8 +12,8 @@ import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Keeps the checkpoints that this member has taken for other members, as long as one of them may
-/// need them. Owned by the thread `snapshots`, except for [#pinnedIndex] and [#verify].
+/// Retains the checkpoints created for other members for as long as any of them might be needed.
+/// Confined to the `snapshots` thread, except for [#pinnedIndex] and [#verify].
 public final class OutgoingSnapshots {
   private static final Logger LOG = LoggerFactory.getLogger(OutgoingSnapshots.class);
   private static final long NOTHING = Long.MAX_VALUE;
@@ -27,9 +27,9 @@ public final class OutgoingSnapshots {
   private final List<OutgoingSnapshot> kept = new ArrayList<>();
   private long taken;
   private Optional<Long> failedNanos = Optional.empty();
-  private volatile long pinnedIndex = NOTHING; // any thread
+  private volatile long pinnedIndex = NOTHING; // read from any thread
 
-  /// @param bootEpoch of the member
+  /// @param bootEpoch this member's boot epoch
   public OutgoingSnapshots(
       MemberId self,
       long bootEpoch,
@@ -45,8 +45,8 @@ public final class OutgoingSnapshots {
     this.nanoClock = nanoClock;
   }
 
-  /// Returns the newest checkpoint that is new enough for the member, or takes a new one, and keeps
-  /// it until it is offered. Empty if no checkpoint can be taken.
+  /// Returns the latest checkpoint that satisfies the request, creating one if necessary, and
+  /// reserves it until it is offered. Empty if no checkpoint can be created.
   Optional<OutgoingSnapshot> promise(SnapshotWanted wanted) {
     sweep();
     Optional<OutgoingSnapshot> found =
@@ -61,7 +61,7 @@ public final class OutgoingSnapshots {
     return found;
   }
 
-  /// Returns the checkpoint that was kept for the member, if it still exists.
+  /// Returns the checkpoint reserved for `peer`, if it still exists.
   Optional<OutgoingSnapshot> promised(MemberId peer, SnapshotMarker marker) {
     return kept.stream()
         .filter(snapshot -> snapshot.marker().equals(marker) && snapshot.isKeptFor(peer))
@@ -74,7 +74,8 @@ public final class OutgoingSnapshots {
       return Optional.empty();
     }
     taken++;
-    pinnedIndex = Math.min(pinnedIndex, store.appliedIndex()); // what comes is not older
+    pinnedIndex =
+        Math.min(pinnedIndex, store.appliedIndex()); // a lower bound for the new checkpoint
     Path directory = folder.outgoing(taken);
     try {
       SnapshotMarker marker = store.checkpoint(directory);
@@ -92,12 +93,12 @@ public final class OutgoingSnapshots {
     }
   }
 
-  /// Stops the member if the files of a checkpoint are damaged. Called by the thread that sends it.
+  /// Stops the member if the checkpoint's files are corrupt. Called on the sending thread.
   void verify(OutgoingSnapshot snapshot) {
     store.verifyOutgoing(snapshot.directory());
   }
 
-  /// Deletes the checkpoints that no member needs any more.
+  /// Deletes the checkpoints that are no longer needed.
   void sweep() {
     long nowNanos = nanoClock.getAsLong();
     kept.removeIf(
@@ -125,12 +126,12 @@ public final class OutgoingSnapshots {
     try {
       SnapshotFolder.deleteTree(directory);
     } catch (IOException | RuntimeException e) {
-      LOG.atWarn().setCause(e).log("cannot delete a snapshot that was sent");
+      LOG.atWarn().setCause(e).log("failed to delete outgoing snapshot");
     }
   }
 
-  /// The log must not drop entries after this index, because a snapshot that is being sent would no
-  /// longer connect to it (raft-S8). Any thread may call this.
+  /// The index beyond which the log must not be compacted, or a snapshot being sent would leave a
+  /// gap before the remaining entries (raft-S8). Thread-safe.
   public long pinnedIndex() {
     return pinnedIndex;
   }

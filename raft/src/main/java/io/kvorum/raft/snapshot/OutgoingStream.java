@@ -14,12 +14,12 @@ import java.util.HashSet;
 import java.util.Set;
 import java.util.zip.CRC32C;
 
-/// Sends one snapshot over one connection, from the first message to the receiver's verdict. Used
-/// by one thread.
+/// Sends one snapshot over one connection, from the opening message to the receiver's final
+/// response. Not thread-safe.
 final class OutgoingStream {
   private final OutgoingSnapshot snapshot;
   private final SnapshotConnection connection;
-  private final ByteBuffer buffer; // for one chunk at a time
+  private final ByteBuffer buffer; // holds one chunk
   private final Pace pace;
   private boolean areFilesSuspect;
 
@@ -31,14 +31,15 @@ final class OutgoingStream {
     this.pace = pace;
   }
 
-  /// Sends all files that the receiver lacks, and returns once the receiver's core was told.
+  /// Sends the files that the receiver is missing and returns once the receiver's core has been
+  /// notified.
   ///
   /// @throws IOException if the snapshot could not be delivered
   void run(Envelope offer) throws IOException {
     connection.send(new Begin(offer, snapshot.id(), snapshot.files()));
     Set<Integer> complete =
         switch (connection.receive()) {
-          case Resume(var files) -> new HashSet<>(files); // looked up only
+          case Resume(var files) -> new HashSet<>(files); // never iterated
           case Verdict verdict -> throw refused(verdict);
           default -> throw outOfOrder();
         };
@@ -58,8 +59,8 @@ final class OutgoingStream {
     }
   }
 
-  /// Whether damaged files could explain why [#run] failed: they could not be read, or the receiver
-  /// got all of them and did not accept them.
+  /// Whether corrupt files could explain a failure of [#run]: either they could not be read, or the
+  /// receiver rejected them after receiving all of them.
   boolean areFilesSuspect() {
     return areFilesSuspect;
   }
@@ -95,10 +96,10 @@ final class OutgoingStream {
   }
 
   private static IOException refused(Verdict verdict) {
-    return new IOException("the receiver refuses it: " + verdict.reason());
+    return new IOException("the receiver rejected the snapshot: " + verdict.reason());
   }
 
   private static IOException outOfOrder() {
-    return new IOException("a message came out of order");
+    return new IOException("unexpected message");
   }
 }

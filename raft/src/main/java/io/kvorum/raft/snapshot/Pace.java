@@ -5,8 +5,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongSupplier;
 
-/// Limits the total rate of several streams. Each stream waits until the time for everything sent
-/// before has passed. Any thread.
+/// Limits the combined throughput of all snapshot streams. Each caller waits until the time
+/// allotted to all earlier bytes has elapsed. Thread-safe.
 final class Pace {
   private final long bytesPerSecond;
   private final LongSupplier nanoClock;
@@ -18,7 +18,7 @@ final class Pace {
     this.freeAtNanos = new AtomicLong(nanoClock.getAsLong());
   }
 
-  /// Waits until this many bytes may be sent.
+  /// Blocks until `bytes` can be sent.
   void await(int bytes) {
     long startNanos = reserve(bytes);
     for (long left = startNanos - nanoClock.getAsLong();
@@ -28,8 +28,8 @@ final class Pace {
     }
   }
 
-  /// Reserves the next period of time for these bytes, and returns when it begins. Time that was
-  /// not used is lost, so there are no bursts.
+  /// Reserves the next time slot for `bytes` and returns its start time. Unused time does not
+  /// accumulate, so there are no bursts.
   long reserve(int bytes) {
     long nowNanos = nanoClock.getAsLong();
     long costNanos = TimeUnit.SECONDS.toNanos(bytes) / bytesPerSecond;

@@ -2,22 +2,22 @@ package io.kvorum.raft.snapshot;
 
 import java.io.IOException;
 
-/// A connection that carries one snapshot. Used by one thread; any thread may call [#close].
+/// A blocking connection that carries a single snapshot. Not thread-safe, except for [#close].
 public interface SnapshotConnection extends AutoCloseable {
-  /// Sends a message once the connection has room for it. Afterwards the caller may reuse the
-  /// buffer that holds the bytes of a chunk.
+  /// Sends a message, blocking under backpressure. The caller can reuse a chunk's buffer after this
+  /// returns.
   ///
-  /// @throws IOException if the connection is broken or closed, or had no room for too long; the
-  ///   message may or may not have arrived
+  /// @throws IOException if the connection has failed or is closed, or the send times out; the
+  ///   message may or may not have been delivered
   void send(SnapshotMessage message) throws IOException;
 
   /// Waits for the next message.
   ///
-  /// @throws IOException if the connection is broken or closed, nothing arrived for too long, or
-  ///   the message is invalid
+  /// @throws IOException if the connection has failed or is closed, the read times out, or the
+  ///   message is invalid
   SnapshotMessage receive() throws IOException;
 
-  /// Closes the connection, which ends every wait of its thread. Does not wait itself.
+  /// Closes the connection, unblocking any pending send or receive. Does not block.
   @Override
   void close();
 }

@@ -2,7 +2,7 @@ package io.kvorum.raft.snapshot;
 
 import io.kvorum.invariant.Invariant;
 
-/// One file of a snapshot. With a valid name it cannot be outside of the snapshot's directory.
+/// A file in a snapshot. Name validation prevents it from escaping the snapshot directory.
 public record SnapshotFile(String name, long sizeBytes) {
   private static final int MAX_NAME_CHARACTERS = 255;
 
@@ -11,7 +11,8 @@ public record SnapshotFile(String name, long sizeBytes) {
     Invariant.check(sizeBytes >= 0, "%s has %d bytes", name, sizeBytes);
   }
 
-  /// Whether this is a valid name: letters, digits, `-`, `_`, and `.` except at the start.
+  /// Whether `name` consists only of letters, digits, `-`, `_` and `.`, and does not start with
+  /// `.`.
   public static boolean isName(String name) {
     return !name.isEmpty()
         && name.length() <= MAX_NAME_CHARACTERS

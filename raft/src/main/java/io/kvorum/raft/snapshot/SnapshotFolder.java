@@ -16,12 +16,12 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/// The directory of a member's snapshots: those it sends, the one it is receiving, and those it has
-/// received (decision 10). Any thread may use it, but only one at a time for each of these three.
+/// The directory holding a member's outgoing, incoming and received snapshots (decision 10). Each
+/// of the three kinds must be accessed by only one thread at a time.
 ///
 /// ```
-/// outgoing-<n>               a checkpoint that is being sent
-/// incoming                   the files that have arrived so far
+/// outgoing-<n>               a checkpoint being sent
+/// incoming                   the files received so far
 /// received-<term>-<index>    complete and durable
 /// ```
 public final class SnapshotFolder {
@@ -37,8 +37,8 @@ public final class SnapshotFolder {
     this.root = root;
   }
 
-  /// Opens the folder, which is created if it is missing, and deletes unfinished snapshots of an
-  /// earlier process.
+  /// Opens the directory, creating it if necessary, and deletes unfinished snapshots left by a
+  /// previous run.
   public static SnapshotFolder open(Path root) throws IOException {
     DirectoryFiles.at(root).forceDirectory();
     SnapshotFolder folder = new SnapshotFolder(root);
@@ -50,36 +50,36 @@ public final class SnapshotFolder {
     return folder;
   }
 
-  /// The directory for the checkpoint `number` of this boot.
+  /// The directory for checkpoint `number` of this boot.
   Path outgoing(long number) {
     return root.resolve(OUTGOING + hex(number));
   }
 
-  /// The directory for the files of an incoming snapshot.
+  /// The directory for the incoming snapshot.
   Path incoming() {
     return root.resolve(INCOMING);
   }
 
-  /// An empty directory for a new incoming snapshot. The files of an earlier one are deleted.
+  /// Returns an empty directory for a new incoming snapshot, deleting any previous files.
   LogFiles newIncoming() throws IOException {
     deleteTree(incoming());
     return DirectoryFiles.at(incoming());
   }
 
-  /// How many bytes can still be written.
+  /// The free space available, in bytes.
   long usableBytes() throws IOException {
     return Files.getFileStore(root).getUsableSpace();
   }
 
-  /// Marks the incoming snapshot as complete, durably on return. Its files are durable already.
-  /// There must be no complete snapshot that ends with the same entry.
+  /// Durably marks the incoming snapshot as complete. Its files must already be durable, and there
+  /// must not be a complete snapshot with the same last entry.
   void complete(EntryId last) throws IOException {
     DirectoryFiles.at(incoming()).forceDirectory();
     Files.move(incoming(), pathOf(last), StandardCopyOption.ATOMIC_MOVE);
     DirectoryFiles.at(root).forceDirectory();
   }
 
-  /// The complete snapshot that ends with exactly this entry, if there is one.
+  /// The complete snapshot whose last entry is `last`, if any.
   public Optional<Path> received(EntryId last) {
     return Optional.of(pathOf(last)).filter(Files::isDirectory);
   }
@@ -99,8 +99,8 @@ public final class SnapshotFolder {
     return received;
   }
 
-  /// Deletes complete snapshots up to `index`. The state machine has applied everything up to there
-  /// and does not need them any more.
+  /// Deletes the complete snapshots up to `index`, which the state machine has applied and no
+  /// longer needs.
   public void deleteReceivedUpTo(long index) throws IOException {
     for (EntryId last : received()) {
       if (last.index() <= index) {
@@ -123,7 +123,7 @@ public final class SnapshotFolder {
     }
   }
 
-  /// Deletes a directory with everything in it, if it is there.
+  /// Recursively deletes a directory, if it exists.
   public static void deleteTree(Path directory) throws IOException {
     if (!Files.exists(directory)) {
       return;

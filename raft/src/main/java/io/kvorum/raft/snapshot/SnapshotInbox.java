@@ -2,10 +2,10 @@ package io.kvorum.raft.snapshot;
 
 import io.kvorum.raft.membership.MemberId;
 
-/// Receives snapshots.
+/// Handles inbound snapshot connections.
 @FunctionalInterface
 public interface SnapshotInbox {
-  /// Serves a connection that the peer has opened, and returns when it has ended. Called on a
-  /// thread of its own.
+  /// Serves a snapshot connection from `peer`, blocking until it closes. Called on a dedicated
+  /// thread.
   void serve(MemberId peer, SnapshotConnection connection);
 }

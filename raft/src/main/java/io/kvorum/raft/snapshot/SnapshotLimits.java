@@ -3,16 +3,15 @@ package io.kvorum.raft.snapshot;
 import io.kvorum.invariant.Invariant;
 import java.time.Duration;
 
-/// The limits for sending snapshots.
+/// Limits and timeouts for sending snapshots.
 ///
-/// @param chunkBytes payload of a chunk; a stream reads this much at a time and holds it in memory,
-///   besides what the connection holds
-/// @param bytesPerSecond rate of all streams together; a stream that would exceed it waits
-/// @param promise how long a checkpoint is kept for a member if the core makes no offer
-/// @param resume how long a checkpoint is kept for the next attempt after a stream has failed
-/// @param pin longest time for which a checkpoint keeps the log's prefix from being dropped
-///   (raft-S8)
-/// @param retry wait after a checkpoint or a stream has failed
+/// @param chunkBytes the chunk payload size; each stream buffers one chunk in addition to what the
+///   connection buffers
+/// @param bytesPerSecond the combined rate limit for all streams
+/// @param promise how long a checkpoint stays reserved for a member if the core does not offer it
+/// @param resume how long a checkpoint is retained for a retry after a stream fails
+/// @param pin the maximum time for which a checkpoint can block log compaction (raft-S8)
+/// @param retry the backoff after a checkpoint or stream fails
 public record SnapshotLimits(
     int chunkBytes,
     long bytesPerSecond,
@@ -23,15 +22,15 @@ public record SnapshotLimits(
   public SnapshotLimits {
     Invariant.check(
         chunkBytes > 0 && bytesPerSecond >= chunkBytes,
-        "%d bytes per second are less than a chunk",
+        "rate limit of %d bytes per second is below the chunk size",
         bytesPerSecond);
     Invariant.check(
         promise.isPositive() && resume.isPositive() && pin.isPositive() && retry.isPositive(),
-        "every timeout must be above zero");
+        "all timeouts must be positive");
   }
 
-  /// Limits for a network of 10 Gbit/s. Slower networks and disks slow a stream down by themselves,
-  /// because little of it is in flight at a time. A snapshot keeps at most half an hour of the log.
+  /// Returns the default limits, sized for a 10 Gbit/s network. Slower networks and disks throttle
+  /// a stream through backpressure. A snapshot pins the log for at most 30 minutes.
   public static SnapshotLimits standard() {
     return new SnapshotLimits(
         256 << 10,

@@ -10,32 +10,32 @@ import java.util.List;
 import java.util.Set;
 import java.util.zip.CRC32C;
 
-/// The messages that the two ends of a snapshot's stream exchange.
+/// The messages of the snapshot transfer protocol.
 ///
 /// ```
 /// sender:   Begin            Chunk* FileEnd   Chunk* FileEnd  ...
 /// receiver:        Resume                                        Verdict
 /// ```
 ///
-/// The receiver may send its verdict at any time, and sends nothing after it. Files are numbered as
-/// in `Begin`.
+/// The receiver can send `Verdict` at any time and sends nothing after it. Files are numbered by
+/// their position in `Begin`.
 public sealed interface SnapshotMessage {
-  /// Announces a snapshot.
+  /// Starts a snapshot transfer.
   ///
-  /// @param offer the `SnapshotOffer` that the receiver's core gets at the end
+  /// @param offer the `SnapshotOffer` to deliver to the receiver's core once the transfer completes
   record Begin(Envelope offer, SnapshotId id, List<SnapshotFile> files) implements SnapshotMessage {
-    /// More files than any snapshot has.
+    /// An upper bound well above the file count of any real snapshot.
     public static final int MAX_FILES = 1 << 16;
 
     public Begin {
       files = List.copyOf(files);
       Invariant.check(
           offer.message() instanceof RaftMessage.SnapshotOffer, "%s is not an offer", offer);
-      Invariant.check(files.size() <= MAX_FILES, "%d files are too many", files.size());
+      Invariant.check(files.size() <= MAX_FILES, "too many files: %d", files.size());
       Invariant.check(areNamesUnique(files), "two files have the same name");
     }
 
-    /// Whether the files can be in one directory, because all names differ.
+    /// Whether all file names are distinct.
     public static boolean areNamesUnique(List<SnapshotFile> files) {
       Set<String> names = new HashSet<>();
       return files.stream().allMatch(file -> names.add(file.name()));
@@ -50,16 +50,16 @@ public sealed interface SnapshotMessage {
     }
   }
 
-  /// The numbers of the files that the receiver already has, ascending.
+  /// The numbers of the files that the receiver already has, in ascending order.
   record Resume(List<Integer> complete) implements SnapshotMessage {
     public Resume {
       complete = List.copyOf(complete);
     }
   }
 
-  /// Some bytes of a file. They are sent in order.
+  /// A chunk of a file. Chunks are sent in order.
   ///
-  /// @param checksum CRC32C of the bytes
+  /// @param checksum the CRC32C of the chunk
   record Chunk(int file, long offset, ByteString bytes, int checksum) implements SnapshotMessage {
     static Chunk of(int file, long offset, ByteString bytes) {
       return new Chunk(file, offset, bytes, checksumOf(bytes));
@@ -76,20 +76,20 @@ public sealed interface SnapshotMessage {
     }
   }
 
-  /// All bytes of a file have been sent.
+  /// Marks the end of a file.
   ///
-  /// @param checksum CRC32C of the whole file
+  /// @param checksum the CRC32C of the whole file
   record FileEnd(int file, int checksum) implements SnapshotMessage {}
 
-  /// Ends the stream.
+  /// The receiver's final response.
   ///
-  /// @param reason why the snapshot was refused, for the log
+  /// @param reason why the snapshot was rejected, for logging
   record Verdict(Outcome outcome, String reason) implements SnapshotMessage {
-    /// What has become of the snapshot.
+    /// The outcome of the transfer.
     public enum Outcome {
-      /// Its files are complete and durable, and the receiver's core has been told.
+      /// The files are complete and durable, and the receiver's core has been notified.
       DELIVERED,
-      /// The receiver's core was not told.
+      /// The receiver's core was not notified.
       REFUSED
     }
   }

@@ -3,18 +3,18 @@ package io.kvorum.raft.snapshot;
 import io.kvorum.raft.Input.SnapshotSent.Delivery;
 import io.kvorum.raft.membership.MemberId;
 
-/// Measurements of snapshots. Called by the threads of the streams; must not block.
+/// Records snapshot transfer metrics. Called on the stream threads and must not block.
 public interface SnapshotMeter {
-  /// Measures nothing.
+  /// A no-op implementation.
   SnapshotMeter NONE = new SnapshotMeter() {};
 
-  /// A stream to `peer` begins.
+  /// Called when a stream to `peer` starts.
   default void sending(MemberId peer) {}
 
   /// Follows every [#sending].
   default void sent(MemberId peer, Delivery delivery, long nanos) {}
 
-  /// A stream from `peer` begins.
+  /// Called when a stream from `peer` starts.
   default void receiving(MemberId peer) {}
 
   /// Follows every [#receiving].

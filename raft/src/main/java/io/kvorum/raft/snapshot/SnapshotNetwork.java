@@ -3,11 +3,11 @@ package io.kvorum.raft.snapshot;
 import io.kvorum.raft.membership.MemberId;
 import java.io.IOException;
 
-/// Opens connections for snapshots.
+/// Opens snapshot connections.
 @FunctionalInterface
 public interface SnapshotNetwork {
-  /// Connects to the peer, and waits until it has accepted.
+  /// Connects to `peer` and waits for it to accept.
   ///
-  /// @throws IOException if the peer cannot be reached or refuses
+  /// @throws IOException if the peer is unreachable or rejects the connection
   SnapshotConnection open(MemberId peer) throws IOException;
 }

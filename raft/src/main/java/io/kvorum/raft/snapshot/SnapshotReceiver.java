@@ -24,12 +24,12 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// The receiving half: writes one snapshot at a time to the disk, and tells the core once it is
+/// Receives snapshots one at a time, writing each to disk and notifying the core when it is
 /// complete.
 ///
-/// A stream of the same or a later term replaces the current one, whose connection may be broken
-/// without anybody having noticed. A stream of an earlier term is refused. Each connection has a
-/// thread of its own; the thread that has the turn owns the incoming files.
+/// A stream with the same or a higher term preempts the current one, whose connection may have
+/// failed silently. A stream with a lower term is rejected. Each connection has a dedicated thread,
+/// and the thread of the active session owns the incoming files.
 public final class SnapshotReceiver implements SnapshotInbox, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(SnapshotReceiver.class);
 
@@ -50,13 +50,15 @@ public final class SnapshotReceiver implements SnapshotInbox, AutoCloseable {
   @GuardedBy("turns")
   private boolean isClosed;
 
-  // Kept when a connection ends. Owned by the thread that has the turn.
+  // Retained across connections so that a transfer can resume. Owned by the active session's
+  // thread.
   private Optional<IncomingFiles> incoming = Optional.empty();
 
-  /// The right of one connection to receive.
+  /// The one connection that is currently allowed to receive.
   private record Turn(long term, SnapshotConnection connection) {}
 
-  /// @param core accepts an offer whose files are complete and durable; false if it is too busy
+  /// @param core receives an offer once its files are complete and durable; returns false if
+  ///   overloaded
   public SnapshotReceiver(
       MemberId self,
       SnapshotFolder folder,
@@ -94,23 +96,23 @@ public final class SnapshotReceiver implements SnapshotInbox, AutoCloseable {
       LOG.atWarn()
           .addKeyValue("peer", peer)
           .addKeyValue("reason", e)
-          .log("a snapshot from a peer did not arrive");
+          .log("failed to receive snapshot");
     }
   }
 
-  /// Why the snapshot is refused, or empty. A configuration that lacks this member would exclude
-  /// the member from its own group (raft-S2).
+  /// Returns the reason to reject the snapshot, if any. A configuration that does not include this
+  /// member would remove it from its own group (raft-S2).
   private Optional<String> refusalOf(MemberId peer, Begin begin) {
     Envelope offer = begin.offer();
     if (!offer.from().equals(peer) || !offer.to().equals(self)) {
-      return Optional.of("the offer names another sender or receiver");
+      return Optional.of("the offer has the wrong sender or receiver");
     }
     return begin.marker().configuration().members().contains(self)
         ? Optional.empty()
         : Optional.of("its configuration does not contain this member");
   }
 
-  /// Waits until it is this connection's turn. Returns a reason if that will never be.
+  /// Waits until this connection becomes the active session, or returns the reason why it cannot.
   private Optional<String> await(Begin begin, SnapshotConnection connection) {
     Turn next = new Turn(begin.offer().term(), connection);
     synchronized (turns) {
@@ -127,7 +129,7 @@ public final class SnapshotReceiver implements SnapshotInbox, AutoCloseable {
         }
       }
       if (isClosed) {
-        return Optional.of("this member stops");
+        return Optional.of("this member is shutting down");
       }
       current = next;
       return Optional.empty();
@@ -143,7 +145,7 @@ public final class SnapshotReceiver implements SnapshotInbox, AutoCloseable {
 
   private void refuse(MemberId peer, SnapshotConnection connection, String reason)
       throws IOException {
-    LOG.atWarn().addKeyValue("peer", peer).addKeyValue("reason", reason).log("refused snapshot");
+    LOG.atWarn().addKeyValue("peer", peer).addKeyValue("reason", reason).log("rejected snapshot");
     connection.send(new Verdict(Outcome.REFUSED, reason));
   }
 
@@ -169,8 +171,9 @@ public final class SnapshotReceiver implements SnapshotInbox, AutoCloseable {
     }
   }
 
-  /// Whether no files are needed: they were received before, or the state machine has applied the
-  /// same entries in another way. In the latter case the core tells this to the sender's core.
+  /// Whether the transfer can be skipped, because the files were already received or the state
+  /// machine has otherwise applied those entries. In the latter case the core reports its position
+  /// to the sender.
   private boolean isHere(SnapshotMarker marker) {
     return folder.received(marker.id()).isPresent() || store.appliedIndex() >= marker.id().index();
   }
@@ -191,14 +194,14 @@ public final class SnapshotReceiver implements SnapshotInbox, AutoCloseable {
         switch (connection.receive()) {
           case Chunk chunk -> files.write(chunk);
           case FileEnd end -> files.end(end);
-          default -> throw new IOException("a message came out of order");
+          default -> throw new IOException("unexpected message");
         }
       }
       files.awaitSync();
       store.verify(folder.incoming(), begin.marker());
     } catch (IOException e) {
       if (files.isComplete()) {
-        incoming = Optional.empty(); // complete but wrong files are of no use
+        incoming = Optional.empty(); // verification failed, so do not resume
         SnapshotFolder.deleteTree(folder.incoming());
       }
       throw e;
@@ -223,7 +226,7 @@ public final class SnapshotReceiver implements SnapshotInbox, AutoCloseable {
     return files;
   }
 
-  /// Ends the current stream, and waits for that.
+  /// Aborts the current stream and waits for it to stop.
   @Override
   public void close() {
     boolean wasInterrupted = false;

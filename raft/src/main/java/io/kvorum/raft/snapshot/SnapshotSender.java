@@ -22,11 +22,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.spi.LoggingEventBuilder;
 
-/// Sends snapshots to members that lag behind. It prepares a checkpoint when the core asks for a
-/// snapshot, and streams the files when the core offers it to the member.
+/// Sends snapshots to lagging followers. Prepares a checkpoint when the core requests a snapshot,
+/// and streams its files when the core offers it.
 ///
-/// The thread `snapshots` owns the checkpoints, and each stream has a thread `snapshot-out-n`. The
-/// thread `raft` calls [#wanted] and [#offer], which never block.
+/// Checkpoints are confined to the `snapshots` thread, and each stream runs on a `snapshot-out-n`
+/// thread. The `raft` thread calls [#wanted] and [#offer], which never block.
 public final class SnapshotSender implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(SnapshotSender.class);
   private static final long SWEEP_MILLIS = 1_000;
@@ -44,23 +44,23 @@ public final class SnapshotSender implements AutoCloseable {
   private final ExecutorService streams =
       Executors.newCachedThreadPool(
           Thread.ofPlatform().name("snapshot-out-", 0).daemon(true).factory());
-  private final Map<MemberId, Long> refusedNanos = new TreeMap<>(); // the thread `snapshots`
+  private final Map<MemberId, Long> refusedNanos = new TreeMap<>(); // `snapshots` thread only
 
-  // Any thread.
+  // Accessed from any thread.
   private final Map<MemberId, SnapshotWanted> asked = new ConcurrentHashMap<>();
   private final Set<SnapshotConnection> open = ConcurrentHashMap.newKeySet();
   private volatile boolean isClosed;
 
-  /// Receives the results for the core. The methods must not block.
+  /// Receives results on behalf of the core. Methods must not block.
   public interface Reports {
-    /// Answers a request for a snapshot; see `Input.SnapshotReady`.
+    /// Completes a snapshot request; see `Input.SnapshotReady`.
     void snapshotReady(MemberId peer, long term, SnapshotMarker marker);
 
-    /// Follows every offer when its stream has ended; see `Input.SnapshotSent`.
+    /// Called once per offer, when its stream finishes; see `Input.SnapshotSent`.
     void snapshotSent(MemberId peer, long index, Delivery delivery);
   }
 
-  /// @param snapshots belong to the sender from here on
+  /// @param snapshots the sender takes ownership of it
   public SnapshotSender(
       OutgoingSnapshots snapshots,
       SnapshotNetwork network,
@@ -80,16 +80,16 @@ public final class SnapshotSender implements AutoCloseable {
             snapshots::sweep, SWEEP_MILLIS, SWEEP_MILLIS, TimeUnit.MILLISECONDS);
   }
 
-  /// Prepares a snapshot for a member that needs entries which the log no longer has. The core gets
-  /// an answer when there is a checkpoint. If there is none, it gets no answer and asks again.
-  /// Never blocks.
+  /// Prepares a snapshot for a follower that needs entries already dropped from the log. The core
+  /// is notified once a checkpoint is ready; if none can be created, it gets no response and
+  /// repeats the request. Never blocks.
   public void wanted(SnapshotWanted wanted) {
     if (asked.put(wanted.peer(), wanted) == null) {
       handOver(() -> prepare(wanted.peer()), () -> asked.remove(wanted.peer()));
     }
   }
 
-  /// Streams the files of a snapshot to a member, and then the offer of the core. Never blocks.
+  /// Streams a snapshot's files to a follower, followed by the core's offer. Never blocks.
   public void offer(Envelope offer) {
     handOver(() -> begin(offer), () -> report(offer, Delivery.FAILED));
   }
@@ -158,12 +158,12 @@ public final class SnapshotSender implements AutoCloseable {
       open.add(connection);
       try {
         if (isClosed) {
-          throw new IOException("this member stops");
+          throw new IOException("this member is shutting down");
         }
         stream.run(offer);
       } catch (IOException e) {
         if (stream.areFilesSuspect() && !isClosed) {
-          snapshots.verify(snapshot); // or a damaged file would be sent again forever
+          snapshots.verify(snapshot); // otherwise a corrupt file is resent forever
         }
         throw e;
       } finally {
@@ -172,7 +172,7 @@ public final class SnapshotSender implements AutoCloseable {
     }
   }
 
-  /// Releases the checkpoint before it reports to the core, because the core may ask for the same
+  /// Releases the checkpoint before reporting to the core, because the core can request the same
   /// checkpoint again.
   private void ended(OutgoingSnapshot snapshot, Envelope offer, Delivery delivery) {
     handOver(
@@ -200,14 +200,14 @@ public final class SnapshotSender implements AutoCloseable {
     return ((SnapshotOffer) offer.message()).marker();
   }
 
-  /// Stops all streams, waits for them, and reports their ends. The core must not ask for snapshots
-  /// any more.
+  /// Aborts all streams, waits for them, and reports their outcomes. The core must not request any
+  /// more snapshots.
   @Override
   public void close() {
     isClosed = true;
     streams.shutdown();
     open.forEach(SnapshotConnection::close);
     streams.close();
-    thread.close(); // after what the streams have handed over
+    thread.close(); // runs the tasks queued by the streams first
   }
 }

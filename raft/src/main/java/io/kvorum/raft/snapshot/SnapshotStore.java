@@ -4,27 +4,28 @@ import io.kvorum.raft.SnapshotMarker;
 import java.io.IOException;
 import java.nio.file.Path;
 
-/// The snapshots of a state machine. Called by any thread but `raft` and `apply`.
+/// Creates and verifies state machine snapshots. Can be called on any thread except `raft` and
+/// `apply`.
 public interface SnapshotStore {
-  /// Writes a checkpoint of the newest state into `directory`, which must not exist, and returns
-  /// its marker. The files never change afterwards.
+  /// Writes an immutable checkpoint of the latest state to `directory`, which must not exist, and
+  /// returns its marker.
   ///
-  /// @throws IOException if this fails; the directory may exist then
+  /// @throws IOException on failure, in which case the directory might be left behind
   SnapshotMarker checkpoint(Path directory) throws IOException;
 
-  /// Checks that the files in `directory` are complete, match their checksums, and contain the
-  /// state that `marker` names. After this check only a failing disk can prevent the installation.
+  /// Verifies that the files in `directory` are complete, match their checksums, and contain the
+  /// state identified by `marker`. After this, only a disk failure can prevent installation.
   ///
-  /// @throws IOException if the check fails
+  /// @throws IOException if verification fails
   void verify(Path directory, SnapshotMarker marker) throws IOException;
 
-  /// Reads all files of a checkpoint that [#checkpoint] wrote, and stops the member if they are
-  /// damaged.
+  /// Reads all files of a checkpoint created by [#checkpoint], and stops the member if they are
+  /// corrupt.
   void verifyOutgoing(Path directory);
 
-  /// Stops the member, because a file of an incoming snapshot could not be written or synced.
+  /// Stops the member after a failure to write or sync an incoming snapshot file.
   void diskFailed(IOException cause);
 
-  /// The index up to which the state machine has applied the log.
+  /// The state machine's applied index.
   long appliedIndex();
 }

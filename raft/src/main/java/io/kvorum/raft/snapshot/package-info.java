@@ -1,12 +1,12 @@
-/// Sends snapshots from a leader to its followers (raft-S3, raft-S4). The leader takes a checkpoint
-/// of its state machine and streams the files. The follower tells its core only after all files are
-/// complete and durable. Decision 10 describes this.
+/// Transfers snapshots from a leader to its followers (raft-S3, raft-S4). The leader checkpoints
+/// its state machine and streams the files. The follower notifies its core only after all files are
+/// complete and durable. See decision 10.
 ///
-/// Each stream has its own thread at either end, which reads or writes the files and waits for the
-/// network. This package knows no sockets and no encodings: a
-/// [io.kvorum.raft.snapshot.SnapshotConnection] carries values. The
-/// [io.kvorum.raft.snapshot.SnapshotStore] decides what the files are. Start reading at
-/// [io.kvorum.raft.snapshot.SnapshotSender] and [io.kvorum.raft.snapshot.SnapshotReceiver].
+/// Each stream has a dedicated thread on both ends for blocking file and network I/O. This package
+/// is independent of sockets and wire formats: a [io.kvorum.raft.snapshot.SnapshotConnection]
+/// carries decoded messages, and the [io.kvorum.raft.snapshot.SnapshotStore] defines the file
+/// contents. Start reading at [io.kvorum.raft.snapshot.SnapshotSender] and
+/// [io.kvorum.raft.snapshot.SnapshotReceiver].
 @NullMarked
 package io.kvorum.raft.snapshot;
 

@@ -15,7 +15,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.TreeSet;
 
-/// Configurations, changes of them and snapshot markers as JSON.
+/// Converts configurations, configuration changes and snapshot markers to and from JSON.
 final class ConfigurationJson {
   private ConfigurationJson() {}
 
@@ -58,8 +58,8 @@ final class ConfigurationJson {
     write(marker.configuration(), target.putObject("config"));
   }
 
-  /// A change as the payload of its entry: `transition` and the changes, separated by spaces. An
-  /// empty payload leaves the joint configuration.
+  /// Encodes a change as an entry payload: `transition` and the steps, separated by spaces. An
+  /// empty payload means leaving the joint configuration.
   static String changeText(JsonNode request) {
     StringBuilder text = new StringBuilder();
     for (JsonNode change : request.path("changes")) {

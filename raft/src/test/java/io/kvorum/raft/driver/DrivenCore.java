@@ -28,7 +28,7 @@ import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/// One core, with the disk that the requests stand for.
+/// A core and its simulated storage, controlled by driver requests.
 final class DrivenCore {
   private final MemberId id;
   private final RaftOptions options;
@@ -128,7 +128,7 @@ final class DrivenCore {
     }
   }
 
-  /// Sends ticks until the core campaigns, or until it is clear that it will not.
+  /// Ticks until the core campaigns or clearly will not.
   private void campaign() {
     Ready.RoleChange before = core.roleNow();
     if (before.role() == RoleKind.LEADER) {
@@ -172,8 +172,8 @@ final class DrivenCore {
     core.step(new Input.SnapshotReady(member(request.path("peer")), core.roleNow().term(), marker));
   }
 
-  /// Drains one batch. Log reads are answered from what earlier batches have stored. With
-  /// synchronous storage, everything that the batch stores is durable when it is reported.
+  /// Drains one batch. Log reads are served from earlier batches. With synchronous storage, the
+  /// batch's writes are durable by the time it is reported.
   private void ready(ObjectNode reply) {
     Ready ready = core.drain();
     List<Ready> batch = new ArrayList<>();

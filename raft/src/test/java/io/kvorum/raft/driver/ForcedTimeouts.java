@@ -3,7 +3,7 @@ package io.kvorum.raft.driver;
 import java.util.SplittableRandom;
 import java.util.random.RandomGenerator;
 
-/// Draws election timeouts at random, or returns the one that was asked for.
+/// Supplies random election timeouts unless one is forced.
 final class ForcedTimeouts implements RandomGenerator {
   private final int electionTicks;
   private final SplittableRandom random;

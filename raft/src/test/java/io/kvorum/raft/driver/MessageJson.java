@@ -32,9 +32,9 @@ import io.kvorum.raft.quorum.VoteTally.Answer;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Messages as flat JSON.
+/// Converts messages to and from flat JSON.
 ///
-/// @param commitInVotes whether votes carry the commit index that their sender knows (raft-M9)
+/// @param commitInVotes whether vote messages carry the sender's commit index (raft-M9)
 record MessageJson(boolean commitInVotes) {
   void write(Envelope envelope, ObjectNode target) {
     target.put("from", envelope.from().value());

@@ -3,8 +3,8 @@ package io.kvorum.raft.driver;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.kvorum.raft.RaftOptions;
 
-/// The options of a core as JSON; a missing one has its default. The log keeps no applied entries
-/// in its tail, so that `compact` drops all that it may.
+/// Parses core options from JSON, using defaults for missing fields. The log retains no applied
+/// tail, so `compact` drops as much as possible.
 final class OptionsJson {
   private OptionsJson() {}
 

@@ -16,8 +16,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/// Answers requests to the cores that it hosts. It reads lines from the standard input until `quit`
-/// or the end, and prints one line for each.
+/// Serves requests for the hosted cores. Reads lines from standard input until `quit` or EOF and
+/// prints one reply per line.
 public final class RaftDriver {
   private static final ObjectMapper JSON = new ObjectMapper();
 
@@ -37,7 +37,7 @@ public final class RaftDriver {
     }
   }
 
-  /// The reply to one request; empty for `quit`.
+  /// Returns the reply to a request, or empty for `quit`.
   Optional<String> answer(String line) {
     ObjectNode reply = JSON.createObjectNode();
     try {

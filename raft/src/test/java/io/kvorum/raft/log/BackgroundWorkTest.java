@@ -16,7 +16,7 @@ import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/// Work that the thread `log` leaves to other threads, which are real ones here (raft-W8).
+/// Tests the background work of the `log` thread, using real threads (raft-W8).
 class BackgroundWorkTest {
   private static final int MIB = 1 << 20;
   private static final LogOptions THREADED =
@@ -65,7 +65,7 @@ class BackgroundWorkTest {
     return SegmentedLog.open(files, IDENTITY, options, () -> 1).log();
   }
 
-  /// Blocks these operations until the calling thread, which owns the log, can do nothing more.
+  /// Blocks these operations until the calling thread, which owns the log, has to wait.
   private void holdWhileTheLogRuns(Operation operation, String name) {
     Thread log = Thread.currentThread();
     files.setHook(
@@ -80,8 +80,8 @@ class BackgroundWorkTest {
         });
   }
 
-  /// Returns once an operation is blocked. Runs all the time, because the operation continues as
-  /// soon as this thread waits.
+  /// Spins until an operation is blocked. It cannot sleep, because the operation resumes as soon as
+  /// this thread waits.
   private void awaitHeld() {
     while (!isHeld) {
       Thread.onSpinWait();

@@ -24,8 +24,8 @@ import java.util.List;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
-/// Interrupted writes and damage (raft-W10): the log cuts off the former, and refuses to open with
-/// the latter. Numbers in comments are the fault cases of spec/raft.md §3.5.
+/// Checks that the log truncates torn writes and refuses to open when corrupt (raft-W10). Numbers
+/// in comments are the fault cases in spec/raft.md §3.5.
 class DamageTest {
   private static final String FIRST = SegmentName.of(1);
   private static final int SECTOR = FaultyFiles.SECTOR_BYTES;
@@ -96,7 +96,7 @@ class DamageTest {
     }
   }
 
-  @Test // 11: a value of zeros must not pass for a sector that was never written
+  @Test // 11: a zero-filled value must not be mistaken for an unwritten sector
   void lastBatchFullOfZeros_bitFlipped_isRefused() throws IOException {
     FaultyFiles image = written(write(List.of(zeros(3, 5, 4000))));
     int from = offset(image, -2);
@@ -180,7 +180,7 @@ class DamageTest {
     assertRefused(duplicated, Reason.CORRUPT);
   }
 
-  @Test // 16: frames of another segment do not verify here, wherever they lie
+  @Test // 16: frames from another segment fail verification at any offset
   void staleBytes_afterTheEnd_areNeverTaken() throws IOException {
     FaultyFiles image = overThreeSegments();
     byte[] stale = image.contents(SegmentName.of(2));
@@ -209,7 +209,7 @@ class DamageTest {
     }
   }
 
-  @Test // 4, over what a clean close has left
+  @Test // 4, overwriting a clean close
   void cleanlyClosedLog_nextBatchTornBetweenSectors_isCut() throws IOException {
     for (int padding = 0; padding < 512; padding += 8) {
       FaultyFiles files = founded();
@@ -276,7 +276,7 @@ class DamageTest {
     assertThat(files.list().stream().filter(name -> name.startsWith(SegmentName.TORN))).hasSize(8);
   }
 
-  /// A log that was not closed, with [#ACKNOWLEDGED] and then one batch for each command.
+  /// Returns an unclosed log with [#ACKNOWLEDGED] followed by one batch per command.
   private static FaultyFiles written(Persist... commands) throws IOException {
     FaultyFiles files = founded();
     SegmentedLog log = open(files).log();
@@ -297,7 +297,8 @@ class DamageTest {
     return files.copy();
   }
 
-  /// The offset of a batch of the first segment, counted from the end; -1 is the end itself.
+  /// Returns the offset of a batch in the first segment, counting from the end; -1 is the end
+  /// itself.
   private static int offset(FaultyFiles files, int position) throws IOException {
     List<Integer> offsets = frameOffsets(files, 1);
     return offsets.get(offsets.size() + position);

@@ -30,8 +30,8 @@ import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Operations that fail, stop half way, or wrongly report success. Numbers in comments are the
-/// fault cases of spec/raft.md §3.5.
+/// Tests file operations that fail, complete partially or falsely report success. Numbers in
+/// comments are the fault cases in spec/raft.md §3.5.
 class DiskFaultTest {
   private static final List<Entry> FIRST_TEN = entries(3, 2, 10, 100);
   private static final int TRIES = 15;
@@ -228,7 +228,7 @@ class DiskFaultTest {
       assertThatThrownBy(
               () -> {
                 full.appendFour();
-                append(full.log, write(entries(3, 13, 1, 10))); // notices a failed preparation
+                append(full.log, write(entries(3, 13, 1, 10))); // surfaces a failed preallocation
               })
           .as("operation %d", failing)
           .isInstanceOf(IOException.class);
@@ -401,8 +401,7 @@ class DiskFaultTest {
     assertThat(LogRecovery.segmentNumbers(files)).hasSize(1);
   }
 
-  /// An open log whose only segment has no room for another batch of 900 bytes. It contains the
-  /// entries 2 to 8.
+  /// An open log with entries 2 to 8 whose only segment cannot fit another 900-byte batch.
   private record AlmostFull(FaultyFiles files, SegmentedLog log) {
     static AlmostFull make() throws IOException {
       FaultyFiles files = founded();
@@ -414,8 +413,7 @@ class DiskFaultTest {
       return new AlmostFull(files, log);
     }
 
-    /// Appends four batches. The first one starts a new segment, the last one lets a spare be
-    /// prepared.
+    /// Appends four batches. The first rolls the segment and the last triggers preallocation.
     void appendFour() throws IOException {
       for (int i = 0; i < 4; i++) {
         append(log, write(entries(3, 9 + i, 1, 900)));
@@ -445,7 +443,7 @@ class DiskFaultTest {
         });
   }
 
-  /// An attempt that is expected to be refused.
+  /// An open attempt that is expected to fail.
   private interface Opening {
     Recovery run() throws IOException;
   }

@@ -13,16 +13,16 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.random.RandomGenerator;
 
-/// A directory in memory that forgets like a disk. After a power loss, each sector and each name
-/// that was not forced has survived or not. On demand operations fail, write too little, or crash
-/// the process.
+/// An in-memory directory with disk crash semantics. After a power loss, each unsynced sector and
+/// directory entry independently survives or is lost. Operations can be made to fail, write short
+/// or crash the process.
 ///
-/// An instance is one run of a process on the disk. It ends with [#crash], or at a chosen step;
-/// [#afterKill] or [#afterPowerLoss] returns what the next process finds.
+/// An instance represents one process lifetime, which ends with [#crash] or at a chosen step.
+/// [#afterKill] and [#afterPowerLoss] return the files as the next process sees them.
 public final class FaultyFiles implements LogFiles {
   static final int SECTOR_BYTES = 512;
 
-  /// The operation that is about to be done. A hook may throw to make it fail.
+  /// A file operation. A hook can throw to make it fail.
   public enum Operation {
     CREATE,
     WRITE,
@@ -34,7 +34,7 @@ public final class FaultyFiles implements LogFiles {
     FORCE_DIRECTORY
   }
 
-  /// Is called before every operation.
+  /// Called before every operation.
   @FunctionalInterface
   public interface Hook {
     void before(Operation operation, String name) throws IOException;
@@ -72,7 +72,7 @@ public final class FaultyFiles implements LogFiles {
     hook = next;
   }
 
-  /// Crashes instead of the n-th changing operation from now, counted from 1.
+  /// Crashes at the n-th mutating operation from now, counting from 1.
   public void crashAtStep(long step) {
     crashAtStep = steps + step;
   }
@@ -89,24 +89,24 @@ public final class FaultyFiles implements LogFiles {
     return steps;
   }
 
-  /// Limits the bytes that one write writes. A write of a sector or more then ends at the end of a
-  /// sector, as short writes of a page cache do.
+  /// Limits the bytes per write. Writes of a sector or more then end on a sector boundary, like
+  /// short writes to the page cache.
   public void limitWrites(int bytes) {
     longestWrite = bytes;
   }
 
-  /// Makes the disk report only this much free space from now on.
+  /// Sets the reported free space.
   public void leaveRoom(long bytes) {
     usableBytes = bytes;
   }
 
-  /// From now on a force reports success, but leaves the data in the page cache.
+  /// Makes subsequent syncs report success without persisting anything.
   public void loseForces() {
     losesForces = true;
   }
 
-  /// What a new process finds after the old one was killed and the machine ran on: all data, but no
-  /// more of it on the disk than before.
+  /// Returns the files after a process kill: all data is visible, but unsynced data is still not
+  /// durable.
   public FaultyFiles afterKill() {
     crashed = true;
     FaultyFiles next = new FaultyFiles(names, durableNames);
@@ -114,7 +114,7 @@ public final class FaultyFiles implements LogFiles {
     return next;
   }
 
-  /// What a new process finds after a power loss: what was forced, and a random part of the rest.
+  /// Returns the files after a power loss: all synced data and a random subset of the rest.
   public FaultyFiles afterPowerLoss(RandomGenerator random) {
     crashed = true;
     return copyAfterPowerLoss(random);
@@ -136,14 +136,14 @@ public final class FaultyFiles implements LogFiles {
     return new FaultyFiles(survivors, new TreeMap<>(survivors));
   }
 
-  /// A copy of everything, all of it durable. The original remains usable.
+  /// Returns a fully durable copy. The original remains usable.
   FaultyFiles copy() {
     TreeMap<String, Inode> copies = new TreeMap<>();
     names.forEach((name, inode) -> copies.put(name, inode.durableCopy()));
     return new FaultyFiles(copies, new TreeMap<>(copies));
   }
 
-  /// The bytes of a file, which tests may read or damage. Changes count as durable.
+  /// Returns a file's bytes for inspection or corruption. Changes are durable.
   public byte[] contents(String name) {
     Inode inode = names.get(name);
     if (inode == null) {
@@ -287,7 +287,7 @@ public final class FaultyFiles implements LogFiles {
       synchronized (FaultyFiles.this) {
         boolean crashes = reachesCrash(Operation.WRITE, name);
         int bytes = shortened(source.remaining(), position);
-        byte[] data = new byte[crashes ? bytes / 2 : bytes]; // a crash interrupts a write half way
+        byte[] data = new byte[crashes ? bytes / 2 : bytes]; // a crash tears the write
         source.get(data);
         inode.write(data, (int) position);
         if (crashes) {
@@ -356,13 +356,13 @@ public final class FaultyFiles implements LogFiles {
     public void close() {}
   }
 
-  /// A file: its bytes in the page cache, and what the disk may contain instead.
+  /// A file's page cache contents and its possible on-disk contents.
   private static final class Inode {
     private byte[] bytes = new byte[0];
     private int durableBytes;
 
-    /// For each sector written since the last force, everything that the disk may contain there:
-    /// the forced bytes, and the result of each later write.
+    /// The possible on-disk contents of each dirty sector: the synced bytes and the result of each
+    /// later write.
     private final TreeMap<Integer, List<byte[]>> versions = new TreeMap<>();
 
     void write(byte[] data, int position) {
@@ -406,8 +406,8 @@ public final class FaultyFiles implements LogFiles {
       left.bytes = Arrays.copyOf(bytes, size);
       for (Map.Entry<Integer, List<byte[]>> written : versions.entrySet()) {
         List<byte[]> choices = written.getValue();
-        // Half of the time the first or the last version, so that whole writes are lost or kept
-        // often.
+        // Pick the first or last version half the time, so that whole writes are often lost or
+        // kept.
         int choice =
             random.nextBoolean()
                 ? (random.nextBoolean() ? 0 : choices.size() - 1)

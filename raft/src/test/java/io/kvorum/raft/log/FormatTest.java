@@ -29,10 +29,10 @@ import java.util.List;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
-/// Compares the format with decision 4, byte by byte. A change that fails here needs a new format
-/// version (raft-W1, raft-W2, raft-W3).
+/// Checks the on-disk format against decision 4, byte by byte. A change that fails here needs a new
+/// format version (raft-W1, raft-W2, raft-W3).
 class FormatTest {
-  /// Computed by an independent program.
+  /// Computed independently of the code under test.
   private static final String OPENING_FRAME =
       "00000051000000010000000000000001000000000000000000000000c6fd3d21"
           + "0302000000000029000000000000000100000000000000010000000001000000"
@@ -215,7 +215,6 @@ class FormatTest {
     return count;
   }
 
-  /// Writes something into a buffer.
   private interface Writing {
     void to(ByteBuffer buffer);
   }

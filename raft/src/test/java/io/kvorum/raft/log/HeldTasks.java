@@ -5,13 +5,13 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.concurrent.Executor;
 
-/// A background without threads. Tasks run at once, except those of an action that is held back.
-/// They wait until the test runs them one by one, or closes this object.
+/// A direct executor that can defer the tasks submitted by an action until the test runs them or
+/// closes the executor.
 final class HeldTasks implements Executor, AutoCloseable {
   private final Deque<Runnable> held = new ArrayDeque<>();
   private boolean isHolding;
 
-  /// An action that leaves work to the background.
+  /// An action that submits background tasks.
   interface Action {
     void run() throws IOException;
   }
@@ -34,7 +34,7 @@ final class HeldTasks implements Executor, AutoCloseable {
     }
   }
 
-  /// Runs the oldest waiting task, if there is one. Tasks that it adds wait, too.
+  /// Runs the oldest deferred task, if any. Tasks that it submits are also deferred.
   void runNext() throws IOException {
     if (!held.isEmpty()) {
       holdBackWorkOf(held.remove()::run);

@@ -12,9 +12,9 @@ import java.util.Random;
 import java.util.random.RandomGenerator;
 import org.junit.jupiter.api.Test;
 
-/// Compares the log with a list, on a disk that forgets. Acknowledged commands are never lost,
-/// others are there as a whole or not at all, and what recovery reports stays true (raft-W4,
-/// raft-W9, raft-I9, raft-I22).
+/// Compares the log with a list model across crashes. Acknowledged commands are never lost,
+/// unacknowledged ones are atomic, and the recovered state is durable (raft-W4, raft-W9, raft-I9,
+/// raft-I22).
 class LogCrashTest {
   @Test
   void randomCommands_crashAtEveryStep_recoverToAnAcknowledgedState() throws IOException {
@@ -38,7 +38,7 @@ class LogCrashTest {
     }
   }
 
-  /// One disk, used by one or more processes after each other.
+  /// One disk used by successive processes.
   private static final class Run {
     private static final int GROUPS = 12;
 
@@ -51,7 +51,7 @@ class LogCrashTest {
     private FaultyFiles files;
     private long crashAtStep;
 
-    /// The possible states after the next crash: the newest synced one, then each unsynced one.
+    /// The possible states after the next crash: the latest synced one, then each unsynced one.
     private final List<ModelLog> possible = new ArrayList<>();
 
     Run(long seed, long crashAtStep) throws IOException {
@@ -83,7 +83,7 @@ class LogCrashTest {
       play();
       files = random.nextInt(3) == 0 ? files.afterKill() : files.afterPowerLoss(random);
       ModelLog said = recovered();
-      files = files.afterPowerLoss(random); // what recovery reported must be on the disk
+      files = files.afterPowerLoss(random); // the recovered state must be durable
       possible.clear();
       possible.add(said);
       assertThat(recovered()).isEqualTo(said);
@@ -162,13 +162,13 @@ class LogCrashTest {
       return equal ? "" : "entries differ";
     }
 
-    /// The index that the state store has certainly applied.
+    /// A lower bound on the state store's applied index.
     private long storeAppliedIndex() {
       return possible.getFirst().marker().id().index();
     }
 
-    /// Opens the log with a state store that fits: an installed snapshot is in the store exactly if
-    /// its marker is in the log.
+    /// Opens the log with a consistent state store, which contains a snapshot if and only if the
+    /// log contains its marker.
     private Recovery open() throws IOException {
       for (ModelLog candidate : possible) {
         long appliedIndex = candidate.marker().id().index();

@@ -16,15 +16,15 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 
-/// Values and small steps for all tests of the log.
+/// Constants and helpers shared by the log tests.
 final class LogFixture {
   static final MemberId MEMBER_7 = new MemberId(0x7777);
   static final MemberId MEMBER_9 = new MemberId(0x9999);
   static final LogIdentity IDENTITY =
       new LogIdentity(0xc1c2c3c4c5c6c7c8L, MEMBER_7, new UUID(0x1122334455667788L, 0x99aabbccL));
 
-  /// Small segments that are prepared on the calling thread, so that the order of all steps is
-  /// known.
+  /// Small segments, preallocated on the calling thread so that the order of operations is
+  /// deterministic.
   static final LogOptions OPTIONS =
       LogOptions.defaults(() -> 0).withSegmentBytes(8192).withBackground(Runnable::run);
 

@@ -7,8 +7,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.random.RandomGenerator;
 
-/// A disk that loses a sector after it was synced. The sector reads as zeros, like one that was
-/// never written.
+/// Simulates the loss of a synced sector, which then reads as zeros.
 public final class LostSector {
   private static final int SECTOR_BYTES = FaultyFiles.SECTOR_BYTES;
 
@@ -16,8 +15,8 @@ public final class LostSector {
 
   private LostSector() {}
 
-  /// Loses a sector of the newest segment, if a later batch proves that this sector had been
-  /// synced. Without such a proof the loss would look like an interrupted write.
+  /// Zeros a sector of the latest segment, provided a later batch proves that it was synced.
+  /// Otherwise the loss would look like a torn write.
   ///
   /// @return whether a sector was lost
   public static boolean lose(FaultyFiles files, RandomGenerator random) throws IOException {

@@ -15,7 +15,7 @@ import java.util.SplittableRandom;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
-/// Every configuration that a marker can contain is read back from the log unchanged (raft-RC1,
+/// Checks that every marker configuration survives a round trip through the log (raft-RC1,
 /// raft-S2).
 class MarkerCodecTest {
   private static final List<MarkerMode> MODES = List.of(MarkerMode.values());
@@ -43,7 +43,7 @@ class MarkerCodecTest {
     assertThat(joints).isGreaterThan(1_000);
   }
 
-  /// Puts every member into a part where a legal configuration may have it (raft-M1).
+  /// Assigns each member a random legal role (raft-M1).
   private Configuration randomConfiguration() {
     NavigableSet<MemberId> voters = new TreeSet<>();
     NavigableSet<MemberId> outgoing = new TreeSet<>();

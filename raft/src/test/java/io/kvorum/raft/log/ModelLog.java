@@ -8,9 +8,9 @@ import io.kvorum.raft.SnapshotMarker;
 import java.util.ArrayList;
 import java.util.List;
 
-/// The log as a simple list: what must be found after the commands that built it. Immutable.
+/// An immutable list-based reference model of the log.
 ///
-/// @param previous the id before the first entry
+/// @param previous the ID before the first entry
 record ModelLog(HardState hardState, SnapshotMarker marker, EntryId previous, List<Entry> entries) {
   ModelLog {
     entries = List.copyOf(entries);

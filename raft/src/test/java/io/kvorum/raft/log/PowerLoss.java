@@ -9,21 +9,21 @@ import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.stream.Stream;
 
-/// Changes the log directory of a killed process as a power failure would have done: removes bytes
-/// that were written after a sync that the test knows of. For tests with real processes.
+/// Simulates a power loss on the log directory of a killed process by discarding bytes written
+/// after a known sync. For tests with real processes.
 public final class PowerLoss {
   private static final int SECTOR_BYTES = 512;
 
   private PowerLoss() {}
 
-  /// The end of the written part of the newest segment. If the log has just acknowledged and is
-  /// idle, everything before this place is synced.
+  /// Returns the end of the written data in the latest segment. If the log is idle after an
+  /// acknowledgment, everything before it is synced.
   public static SyncedEnd endOf(Path directory) throws IOException {
     Path newest = segments(directory).getLast();
     return new SyncedEnd(newest.getFileName().toString(), writtenBytes(newest));
   }
 
-  /// A place in the log that is known to be synced.
+  /// A log position known to be synced.
   public record SyncedEnd(String segment, long offset) {}
 
   /// Zeros everything after `end` and deletes later segments, as if none of it had reached the

@@ -13,8 +13,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.random.RandomGenerator;
 
-/// Draws legal storage commands for a log in a given state: appends, truncations after the commit
-/// index, new terms, commit indexes, and markers of both kinds.
+/// Generates random legal storage commands for a given log state: appends, truncations after the
+/// commit index, new terms, commit indexes and both kinds of markers.
 final class RandomCommands {
   private final RandomGenerator random;
   private long sequence;
@@ -68,7 +68,7 @@ final class RandomCommands {
     return persist(log.hardState(), entries);
   }
 
-  /// Payloads of all kinds that matter: empty, small, longer than a sector, and only zeros.
+  /// Returns an empty, small, multi-sector or all-zero payload.
   private ByteString payload() {
     byte[] bytes = new byte[random.nextInt(5) == 0 ? random.nextInt(2000) : random.nextInt(60)];
     if (random.nextInt(4) > 0) {

@@ -7,7 +7,7 @@ import io.kvorum.raft.log.SegmentSupply.Blank;
 import java.io.IOException;
 import org.junit.jupiter.api.Test;
 
-/// How the next segment is prepared while the log fills the current one (raft-W6, raft-W11).
+/// Tests preallocation of the next segment while the current one fills (raft-W6, raft-W11).
 class SegmentSupplyTest {
   private static final int MIB = 1 << 20;
   private static final LogOptions OPTIONS = LogFixture.OPTIONS.withSegmentBytes(4 * MIB);

@@ -27,7 +27,7 @@ import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// The log as its callers see it (raft-W5, raft-RC7).
+/// Tests the public contract of the log (raft-W5, raft-RC7).
 class SegmentedLogTest {
   @Test
   void newLog_opened_startsAfterTheFoundingMarker() throws IOException {

@@ -86,9 +86,8 @@ class ConfigChangerTest {
         .isEqualTo(new Illegal(Reason.MEMBER_NAMED_TWICE));
   }
 
-  /// raft-I15, raft-I16: the result of every change is legal (its constructor checks raft-M1) and
-  /// contains what the steps say, and each of its quorums intersects each quorum of the
-  /// configuration before.
+  /// raft-I15, raft-I16: every resulting configuration is legal (its constructor checks raft-M1),
+  /// reflects the steps, and has quorums that intersect those of its predecessor.
   @Test
   void randomChanges_keepEveryTwoConsecutiveConfigurationsIntersecting() {
     SplittableRandom random = new SplittableRandom(20_252);
@@ -108,9 +107,8 @@ class ConfigChangerTest {
     assertThat(joints).isGreaterThan(300);
   }
 
-  /// raft-M1 to raft-M6: random changes are compared with the definition. A change is accepted
-  /// exactly if it is legal, the steps put the members where they say, and without a joint
-  /// configuration at most one voter changes.
+  /// raft-M1 to raft-M6: a change is accepted if and only if it is legal, members end up in the
+  /// requested roles, and at most one voter changes without a joint configuration.
   @Test
   void randomChanges_outcome_isTheOneOfTheDefinition() {
     SplittableRandom random = new SplittableRandom(20_255);
@@ -139,7 +137,7 @@ class ConfigChangerTest {
     assertThat(illegal).isGreaterThan(1_000);
   }
 
-  /// raft-B5: a change that is applied twice has the same result as if it were applied once.
+  /// raft-B5: changes are idempotent.
   @Test
   void randomChanges_appliedTwice_areAppliedOnce() {
     SplittableRandom random = new SplittableRandom(20_256);

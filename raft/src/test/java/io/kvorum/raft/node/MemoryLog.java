@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Semaphore;
 
-/// A log in memory. The test lets its syncs end one by one, or makes them fail.
+/// An in-memory log whose syncs the test can block, release or fail.
 final class MemoryLog implements LogStore {
   private final EntryId base;
   private final List<Entry> entries = new ArrayList<>();

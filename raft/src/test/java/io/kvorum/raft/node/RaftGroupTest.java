@@ -40,13 +40,13 @@ import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/// Several members in one process, each with its own threads, in real time.
+/// Runs several members in one process with real threads and real time.
 class RaftGroupTest {
   private static final EntryId FOUNDING = new EntryId(1, 1);
   private static final HardState FOUNDING_STATE = new HardState(new Ballot(1, Optional.empty()), 1);
   private static final Duration TICK = Duration.ofMillis(40);
 
-  /// Limits so low that a follower which misses a few hundred entries needs them from the disk.
+  /// Limits low enough that a follower a few hundred entries behind must be served from disk.
   private static final RaftOptions OPTIONS =
       RaftOptions.defaults().withTail(new RaftOptions.Tail(20, 1 << 10));
 
@@ -98,7 +98,7 @@ class RaftGroupTest {
       node.applied(entries.getLast().index());
     }
 
-    /// The files of a snapshot are the applied entries of the member that took it.
+    /// A snapshot consists of the sender's applied entries.
     @Override
     public void install(SnapshotMarker marker) {
       installed.add(marker);
@@ -350,8 +350,8 @@ class RaftGroupTest {
     assertThat(member.node.propose(token, text("p" + token))).isTrue();
   }
 
-  /// A member that does not know its leader yet refuses. The proposal is then in no log, and may be
-  /// repeated.
+  /// Retries proposals rejected for lack of a known leader. This is safe because they were never
+  /// appended.
   private static void proposeRefusedAgain(Member member) {
     for (Long token : List.copyOf(member.refusals.keySet())) {
       member.refusals.remove(token);
@@ -386,7 +386,7 @@ class RaftGroupTest {
     return Configuration.ofVoters(ids);
   }
 
-  /// Waits for a leader that is followed by a majority of the members that are connected.
+  /// Waits until a majority of the connected members follow one leader.
   private Member awaitLeader() {
     TreeMap<Long, Member> found = new TreeMap<>();
     await(

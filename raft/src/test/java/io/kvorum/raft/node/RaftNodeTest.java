@@ -54,7 +54,7 @@ class RaftNodeTest {
   void notStarted_asked_answersOnceItRuns() throws Exception {
     node.close();
     MemoryLog slowLog = new MemoryLog(BOOTSTRAP_STATE, BOOTSTRAP);
-    slowLog.holdSyncs(); // or it might lead by then
+    slowLog.holdSyncs(); // otherwise it might already be leader
     RecordingListener told = new RecordingListener();
     node = unstarted(RaftNodeOptions.defaults(SELF), slowLog);
 

@@ -13,7 +13,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 
-/// Records what a node reports, in order, for the test to take.
+/// Records node events in order.
 final class RecordingListener implements RaftListener {
   sealed interface Event {
     record Committed(Entry entry) implements Event {}
@@ -39,11 +39,11 @@ final class RecordingListener implements RaftListener {
 
   private final BlockingQueue<Event> events = new LinkedBlockingQueue<>();
 
-  /// The next event of this type; skips others. Fails the test if none comes for a long time.
+  /// Returns the next event of this type, skipping others. Fails on timeout.
   <E extends Event> E next(Class<E> type) throws InterruptedException {
     while (true) {
       Event event = events.poll(20, TimeUnit.SECONDS);
-      assertThat(event).as("no %s came", type.getSimpleName()).isNotNull();
+      assertThat(event).as("timed out waiting for %s", type.getSimpleName()).isNotNull();
       if (type.isInstance(event)) {
         return type.cast(event);
       }

@@ -8,7 +8,7 @@ import io.kvorum.raft.SnapshotMarker;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 
-/// Blocks the thread `raft` on the first committed batch until the test releases it.
+/// Blocks the `raft` thread on the first committed batch until the test releases it.
 final class StallingListener implements RaftListener {
   private final CountDownLatch stalled = new CountDownLatch(1);
   private final CountDownLatch resumed = new CountDownLatch(1);

@@ -10,8 +10,7 @@ import java.net.ServerSocket;
 import java.net.Socket;
 import java.util.concurrent.atomic.AtomicLong;
 
-/// Passes bytes between a client and a server, and cuts the connection after a given number of the
-/// client's bytes.
+/// A TCP proxy that drops the connection after a given number of client bytes.
 final class CuttingRelay implements Closeable {
   private final ServerSocket acceptor = new ServerSocket(0, 8, InetAddress.getLoopbackAddress());
   private final InetSocketAddress target;
@@ -66,7 +65,7 @@ final class CuttingRelay implements Closeable {
         count.addAndGet(read);
       }
     } catch (IOException _) {
-      // one side has closed its connection, so the other one is closed, too
+      // one side closed, so close the other
     }
   }
 

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Members with encrypted addresses. What encrypts them is simulated, see [NamedEncryption].
+/// Tests members with encrypted addresses, using the fake [NamedEncryption].
 class EncryptedPeersIT {
   @TempDir private Path directory;
   private final Deque<TransportNode> opened = new ArrayDeque<>();
@@ -105,7 +105,7 @@ class EncryptedPeersIT {
     assertThat(second.delivered).isEmpty();
     assertThat(snapshots).hasValue(0);
 
-    // The liar's boot was higher, but it was not remembered.
+    // The impostor's higher boot epoch was not recorded.
     first.follow(SECOND, second.addresses());
     first.events.await("connected 2 OUTGOING");
     third.follow(SECOND, second.addresses());

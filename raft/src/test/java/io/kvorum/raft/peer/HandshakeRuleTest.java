@@ -10,7 +10,8 @@ import java.util.UUID;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/// This member is 1 of cluster 100; member 2 is known with store 20 and boot 5; 9 was removed.
+/// The local member is 1 in cluster 100. Member 2 is known with store 20 and boot epoch 5; member 9
+/// was removed.
 class HandshakeRuleTest {
   private final HandshakeRule rule =
       new HandshakeRule(

@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.slf4j.LoggerFactory;
 
-/// Collects the log lines of the transport, from the level INFO on.
+/// Captures the transport's log output at INFO and above.
 final class LogLines extends AppenderBase<ILoggingEvent> implements AutoCloseable {
   private static final Logger LOG = (Logger) LoggerFactory.getLogger("io.kvorum.raft.peer");
 
@@ -34,6 +34,6 @@ final class LogLines extends AppenderBase<ILoggingEvent> implements AutoCloseabl
   @Override
   public void close() {
     LOG.detachAppender(this);
-    LOG.setLevel(null); // that of its parent again
+    LOG.setLevel(null); // inherit the parent's level again
   }
 }

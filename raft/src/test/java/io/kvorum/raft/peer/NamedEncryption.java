@@ -15,14 +15,14 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 
-/// Flips bits instead of encrypting them. The first byte on a connection names the member that has
-/// opened it, like a certificate.
+/// Fake encryption that flips bits. The first byte of a connection identifies the initiating
+/// member, standing in for a certificate.
 final class NamedEncryption implements PeerEncryption {
   private static final int MASK = 0x5a;
   private static final AttributeKey<MemberId> NAME =
       AttributeKey.valueOf(NamedEncryption.class, "name");
 
-  /// The addresses that the certificate of each member names.
+  /// The addresses in each member's certificate.
   static final Map<MemberId, List<PeerAddress>> CERTIFIED = new ConcurrentHashMap<>();
 
   /// The encrypted connections that this member has accepted.
@@ -33,7 +33,7 @@ final class NamedEncryption implements PeerEncryption {
 
   private final MemberId name;
 
-  /// @param name the member that this one presents itself as
+  /// @param name the identity that this member presents
   NamedEncryption(MemberId name) {
     this.name = name;
   }

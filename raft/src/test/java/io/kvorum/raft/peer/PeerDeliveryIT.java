@@ -323,7 +323,7 @@ class PeerDeliveryIT {
     int before = -1;
     int now = link.queuedMessages();
     while (now != before) {
-      Thread.sleep(200); // the kernel takes more for a while
+      Thread.sleep(200); // the socket buffers keep filling for a while
       before = now;
       now = link.queuedMessages();
     }
@@ -341,7 +341,7 @@ class PeerDeliveryIT {
         number++;
         links.send(numbered(SECOND, number));
         if (i == 10 * round) {
-          server.links().update(Map.of()); // closes the connections of those that are no members
+          server.links().update(Map.of()); // closes connections from non-members
         }
       }
     }

@@ -62,7 +62,7 @@ final class PeerFixture {
   /// The messages that member 1 has received.
   final BlockingQueue<Envelope> delivered = new LinkedBlockingQueue<>();
 
-  /// The notes that member 1 has received, each after its sender.
+  /// The server messages that member 1 has received, each prefixed with its sender.
   final BlockingQueue<String> noted = new LinkedBlockingQueue<>();
 
   /// The kinds of everything received, in order: "message" or "note".
@@ -125,7 +125,7 @@ final class PeerFixture {
     noted.add(from + " " + note.toStringUtf8());
   }
 
-  /// Links of the member to member 1 at this address.
+  /// Creates the member's links to member 1 at this address.
   PeerLinks links(
       PeerIdentity self, InetSocketAddress address, PeerLimits limits, Recorder recorder) {
     PeerLinks links = new PeerLinks(self, sockets(limits), recorder, new Random(1));
@@ -144,7 +144,7 @@ final class PeerFixture {
     return (InetSocketAddress) server.addresses().getFirst();
   }
 
-  /// A small message that can be recognised by its number.
+  /// Returns a small message identified by its number.
   static Envelope numbered(MemberId from, long number) {
     return new Envelope(from, FIRST, 7, new ReadIndexRequest(number));
   }
@@ -166,7 +166,7 @@ final class PeerFixture {
     return next;
   }
 
-  /// The next note that member 1 gets.
+  /// The next server message that member 1 gets.
   String nextNoted() throws InterruptedException {
     String next = noted.poll(15, TimeUnit.SECONDS);
     if (next == null) {

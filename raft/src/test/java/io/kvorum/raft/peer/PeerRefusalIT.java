@@ -38,8 +38,8 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
-/// What a stranger may do to the peer port. Each attempt is refused with one log line, and a peer
-/// that is connected at the same time does not notice.
+/// Tests invalid connections to the peer port. Each is rejected with one log line and does not
+/// affect a connected peer.
 class PeerRefusalIT {
   private final PeerFixture fixture = new PeerFixture();
   private final Recorder atThird = new Recorder();
@@ -133,7 +133,7 @@ class PeerRefusalIT {
 
     RawPeer raw = accepted(SECOND_IDENTITY).frame(part(inner.length, inner));
 
-    assertRefused(raw, "member 2 sent parts of a part");
+    assertRefused(raw, "member 2 sent a nested fragment");
   }
 
   private static byte[] part(int totalBytes, byte[] content) {
@@ -192,7 +192,7 @@ class PeerRefusalIT {
 
     raw.frame(WireCodec.encode(numbered(SECOND, 3)).toByteArray());
 
-    assertRefused(raw, "it did not wait for the answer to its handshake");
+    assertRefused(raw, "data received before the handshake reply");
     release.countDown();
   }
 
@@ -244,7 +244,7 @@ class PeerRefusalIT {
     fixture.links(SECOND_IDENTITY, addressOf(server), LIMITS, atSecond);
 
     atSecond.await("removed by 1 of [1, 3]");
-    atSecond.await("removed by 1 of [1, 3]"); // and again, as that may have changed
+    atSecond.await("removed by 1 of [1, 3]"); // repeated, since the voters may have changed
 
     assertThat(lines.containing("cannot connect to peer")).hasSize(1);
     assertThirdIsServed();
@@ -268,9 +268,9 @@ class PeerRefusalIT {
     PeerServer impatient =
         fixture.server(directory.resolve("other"), 0, limits(16, Duration.ofMillis(50)));
 
-    assertRefused(fixture.raw(impatient), "the handshake did not come in time");
-    assertRefused(fixture.raw(impatient).write("GET /"), "the handshake did not come in time");
-    assertRefused(fixture.raw(impatient).writeInt(48), "the handshake did not come in time");
+    assertRefused(fixture.raw(impatient), "handshake timed out");
+    assertRefused(fixture.raw(impatient).write("GET /"), "handshake timed out");
+    assertRefused(fixture.raw(impatient).writeInt(48), "handshake timed out");
   }
 
   @Test

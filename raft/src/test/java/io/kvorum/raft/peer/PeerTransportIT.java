@@ -31,9 +31,9 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Two members with both halves of the transport each.
+/// Tests two members, each with an inbound and an outbound transport.
 class PeerTransportIT {
-  /// The next attempt comes so late that no test sees its outcome.
+  /// A retry delay longer than any test.
   private static final Duration NEVER = Duration.ofHours(1);
 
   private final Recorder atFirst = new Recorder();
@@ -139,7 +139,7 @@ class PeerTransportIT {
     assertThat(atFirst.count("gone 2")).isEqualTo(1);
   }
 
-  /// Decision 15: the peer may listen elsewhere, or not yet.
+  /// Decision 15: the peer may be listening elsewhere, or not yet listening.
   @Test
   void peerThatWasNeverConnected_refuses_isNotReportedGone() throws Exception {
     PeerTransport first = start(FIRST_IDENTITY, LIMITS, atFirst);
@@ -175,8 +175,8 @@ class PeerTransportIT {
     }
   }
 
-  /// @param addresses returns the addresses of the second member that the first one is told, given
-  ///   the one on which it listens
+  /// @param addresses maps the second member's listen address to the addresses given to the first
+  ///   member
   private void connectFirstToSecondAndStopIt(
       Function<InetSocketAddress, List<SocketAddress>> addresses) throws Exception {
     PeerTransport first = start(FIRST_IDENTITY, LIMITS, atFirst);

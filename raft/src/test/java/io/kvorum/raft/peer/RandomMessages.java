@@ -17,7 +17,7 @@ import java.util.NavigableSet;
 import java.util.Random;
 import java.util.TreeSet;
 
-/// Draws messages of every kind, with small numbers and with the largest ones.
+/// Generates random messages of every kind, with both small and maximal numbers.
 final class RandomMessages {
   static final int KINDS = 18;
 

@@ -14,7 +14,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.UUID;
 
-/// A plain socket to a peer port, which can send what no member would send.
+/// A plain socket to a peer port, for sending invalid traffic.
 final class RawPeer implements Closeable {
   private static final int PATIENCE_MILLIS = 15_000;
 
@@ -91,7 +91,7 @@ final class RawPeer implements Closeable {
     return bytes;
   }
 
-  /// Reads up to the end of the connection.
+  /// Reads until EOF.
   String rest() throws IOException {
     StringBuilder text = new StringBuilder();
     byte[] bytes = new byte[4096];
@@ -102,7 +102,7 @@ final class RawPeer implements Closeable {
         read = socket.getInputStream().read(bytes);
       }
     } catch (SocketException e) {
-      // closed with unread bytes: the end as well
+      // a reset also counts as EOF
     }
     return text.toString();
   }

@@ -11,7 +11,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
-/// Records what the transport reports, and waits for it.
+/// Records transport events and lets tests wait for them.
 final class Recorder implements PeerListener {
   private static final long TIMEOUT_SECONDS = 60;
 

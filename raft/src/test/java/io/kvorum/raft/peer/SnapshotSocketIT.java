@@ -31,8 +31,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Snapshots over real sockets (raft-S3). Member 2 receives on its peer port. Member 1 connects to
-/// it through a relay that cuts the connection.
+/// Tests snapshots over real sockets (raft-S3). Member 1 connects to member 2's peer port through a
+/// proxy that drops the connection.
 class SnapshotSocketIT {
   private static final Map<String, byte[]> STATE =
       Map.of("CURRENT", bytes(250), "empty", new byte[0], "table-1.sst", bytes(7));
@@ -162,7 +162,7 @@ class SnapshotSocketIT {
     while (sender.getState() != Thread.State.TIMED_WAITING) {
       Thread.onSpinWait();
     }
-    sender.join(200); // whatever the kernels take
+    sender.join(200); // let the socket buffers fill
 
     connection.close();
     sender.join();

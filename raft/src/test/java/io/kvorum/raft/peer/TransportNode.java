@@ -20,7 +20,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 
-/// A member with its whole transport, which listens on free ports of this machine.
+/// A member with a complete transport, listening on free local ports.
 final class TransportNode implements AutoCloseable {
   final Recorder events = new Recorder();
 
@@ -36,8 +36,8 @@ final class TransportNode implements AutoCloseable {
     this.transport = PeerTransport.start(self, limits, encryption, events, new Random(1));
   }
 
-  /// @param files remembers the peers
-  /// @param ports the kinds of addresses on which this member listens
+  /// @param files the directory in which known peers are stored
+  /// @param ports the kinds of addresses to listen on
   TransportNode listen(Path files, SnapshotInbox snapshots, Traffic... ports) throws IOException {
     List<PeerAddress> free = new ArrayList<>();
     for (Traffic traffic : ports) {
@@ -73,7 +73,7 @@ final class TransportNode implements AutoCloseable {
     transport.links().update(Map.of(self.member(), addresses, peer, where));
   }
 
-  /// Sends a message that can be recognised by its number. Returns false if it was dropped.
+  /// Sends a message identified by its number. Returns false if it was dropped.
   boolean send(MemberId to, long number) {
     return transport.links().send(new Envelope(self.member(), to, 7, new ReadIndexRequest(number)));
   }

@@ -28,8 +28,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Member 2 can connect to member 1, but not the other way round. So member 1 sends over the
-/// connections that member 2 has opened.
+/// Member 2 can connect to member 1 but not vice versa, so member 1 sends over the connections
+/// opened by member 2.
 class UnreachablePeerIT {
   private static final SnapshotInbox NO_SNAPSHOTS = (_, _) -> {};
 
@@ -116,7 +116,8 @@ class UnreachablePeerIT {
     assertThat(lines.containing("cannot connect to peer")).hasSize(1);
   }
 
-  /// Decision 15: its address has always refused connections, so that shows nothing.
+  /// Decision 15: its address has always refused connections, so a refused connection is no
+  /// evidence.
   @Test
   void unreachablePeer_ends_isNotReportedGone() throws Exception {
     TransportNode second = startSecond(SECOND_IDENTITY);
@@ -167,7 +168,7 @@ class UnreachablePeerIT {
     RawPeer after = dialByHand(2);
 
     assertThat(WireCodec.decode(after.nextFrame())).isInstanceOf(Decoded.Pinged.class);
-    before.rest(); // up to its end
+    before.rest(); // until EOF
   }
 
   @Test
@@ -185,8 +186,8 @@ class UnreachablePeerIT {
     assertThat(WireCodec.decode(plain.nextFrame())).isInstanceOf(Decoded.Pinged.class);
   }
 
-  /// raft-M12: member 1 has lost its votes. It cannot present itself to member 2, but its messages
-  /// would reach it.
+  /// raft-M12: member 1 has lost its votes. Member 2 would reject its handshake, but its messages
+  /// could still get through.
   @Test
   void peerWithAnotherStore_answers_isNotHeard() throws Exception {
     Path files = Files.createDirectories(directory.resolve("of-" + SECOND));
@@ -250,6 +251,6 @@ class UnreachablePeerIT {
 
     raw.frame(RawPeer.greetingForInvitedSnapshot(SECOND_IDENTITY)).reply();
 
-    first.events.await("refused: no snapshot waits for this connection");
+    first.events.await("refused: no snapshot is pending for this connection");
   }
 }

@@ -20,8 +20,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/// The arithmetic of quorums against its definition: a quorum is any set that contains more than
-/// half of the voters, and more than half of the outgoing ones (raft-M5).
+/// Checks quorum arithmetic against its definition: a quorum contains a majority of the voters and
+/// a majority of the outgoing voters (raft-M5).
 class QuorumTest {
   private static final List<Answer> ANSWERS = List.of(Answer.values());
 
@@ -106,7 +106,7 @@ class QuorumTest {
     assertThat(Quorum.of(voters(values)).reachedBy(acknowledging(values))).isEqualTo(expected);
   }
 
-  /// raft-E6: answers of the voters in order, `+`, `-` or none.
+  /// raft-E6: the voters' responses in order: `+`, `-` or none.
   @ParameterizedTest
   @CsvSource({
     "+, WON",
@@ -151,7 +151,7 @@ class QuorumTest {
     assertThat(joint.isReachedBy(members(1, 2, 4, 5)::contains)).isTrue();
   }
 
-  /// raft-M5: it does not matter which half is the new one, and two equal halves are like one.
+  /// raft-M5: the halves are symmetric, and two equal halves behave like one.
   @Test
   void randomConfigurations_halvesSwapped_decideTheSame() {
     for (int run = 0; run < 20_000; run++) {
@@ -192,7 +192,7 @@ class QuorumTest {
     }
   }
 
-  /// raft-M1: learners count in no quorum, and neither do staged ones.
+  /// raft-M1: learners, including staged ones, do not count toward a quorum.
   @Test
   void learners_present_countForNothing() {
     Configuration withLearners = Configuration.of(members(1, 2, 3), members(4, 5));
@@ -205,7 +205,7 @@ class QuorumTest {
     assertThat(Quorum.of(staged).isReachedBy(members(1, 2, 4)::contains)).isTrue();
   }
 
-  /// raft-E6: a late or repeated answer changes nothing.
+  /// raft-E6: a late or duplicate response is ignored.
   @Test
   void secondAnswerOfAMember_recorded_isIgnored() {
     VoteTally tally = new VoteTally();

@@ -7,8 +7,8 @@ import io.kvorum.raft.membership.MemberId;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Membership changes as words: `+v4 -v1 +l5 joint=auto`, or `leave`. An empty text also means
-/// `leave`, because that is what a leader proposes by itself (raft-M7).
+/// Parses membership changes such as `+v4 -v1 +l5 joint=auto` or `leave`. An empty string also
+/// means `leave`, matching the leader's automatic proposal (raft-M7).
 final class ChangeText {
   private ChangeText() {}
 

@@ -16,8 +16,8 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 
-/// The facts that `expect` can state. A fact is translated into the words that the world would use
-/// for it, and compared as text, so that a failure shows both.
+/// Evaluates `expect` assertions. Expected and actual values are compared as strings so that a
+/// failure shows both.
 final class Facts {
   private final World world;
 
@@ -29,7 +29,7 @@ final class Facts {
     return difference(fact).isEmpty();
   }
 
-  /// Returns how the world differs from the fact, if it does.
+  /// Returns a description of the mismatch, if any.
   Optional<String> difference(Words fact) {
     String expected = expected(fact);
     String actual = actual(fact);
@@ -167,7 +167,7 @@ final class Facts {
     return parts.stream().map(String::valueOf).collect(Collectors.joining(" "));
   }
 
-  /// The texts that the state machine has applied, without the entries of new leaders.
+  /// The payloads applied by the state machine, excluding new leaders' empty entries.
   private String state(ScriptedMember member) {
     return world.witness.appliedBy(member.id).values().stream()
         .filter(entry -> entry.kind() == EntryKind.NORMAL && !entry.payload().isEmpty())
@@ -189,7 +189,7 @@ final class Facts {
     return config.autoLeave() ? text + " auto" : text.toString();
   }
 
-  /// Only those parts of the progress that the fact names.
+  /// Formats only the progress fields named in the assertion.
   private static String progress(Words fact, ScriptedMember leader) {
     PeerProgress known = leader.core().progress().get(fact.member(2));
     if (known == null) {

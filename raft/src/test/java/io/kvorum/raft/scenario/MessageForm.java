@@ -26,8 +26,7 @@ import java.util.Map;
 import java.util.NavigableSet;
 import java.util.TreeSet;
 
-/// A message as the words of a scenario: its kind is the name of its type, its parts are
-/// `key=value`.
+/// Converts messages to and from scenario syntax: the type name followed by `key=value` fields.
 final class MessageForm {
   private MessageForm() {}
 
@@ -88,7 +87,7 @@ final class MessageForm {
     return parts;
   }
 
-  /// The reverse: the message that the words describe.
+  /// Parses a message from a scenario line.
   static Envelope parse(Link link, Words words) {
     return new Envelope(link.from(), link.to(), words.named("term", 0), message(words));
   }

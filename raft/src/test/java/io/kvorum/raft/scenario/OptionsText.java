@@ -2,7 +2,7 @@ package io.kvorum.raft.scenario;
 
 import io.kvorum.raft.RaftOptions;
 
-/// The options of a core as `key=value` words. Options that are not named stay as they are.
+/// Applies `key=value` overrides to core options.
 final class OptionsText {
   private OptionsText() {}
 

@@ -48,11 +48,11 @@ class ScenarioTest {
         execute(world, line, name + ":" + (i + 1));
       }
     }
-    assertThat(facts).as("facts in %s", name).isPositive();
+    assertThat(facts).as("expectations in %s", name).isPositive();
   }
 
-  /// Every scenario that spec/raft.md §5 lists, and every later one, has its file. Its first line
-  /// says what it proves.
+  /// Every scenario listed in spec/raft.md §5, and every later one, has a file whose first line
+  /// describes it.
   @Test
   void listedScenarios_allExist() throws Exception {
     List<String> files = scenarios();

@@ -30,9 +30,8 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/// A core with a disk and a state machine that do something only when they are told. A restart may
-/// lose what was handed to the disk and not synced. It keeps what was applied, unless the scenario
-/// says otherwise.
+/// A core with a disk and a state machine driven by the scenario. A restart can lose unsynced
+/// writes. Applied state survives unless the scenario specifies otherwise.
 final class ScriptedMember {
   final MemberId id;
   RaftOptions options;
@@ -43,7 +42,7 @@ final class ScriptedMember {
   private HardState hardState;
   private final Deque<Persist> unsynced = new ArrayDeque<>();
 
-  // The state machine: as it is now, and as it would be found after a crash.
+  // The state machine: current state and last flushed state.
   private EntryId applied;
   private Configuration configuration;
   private EntryId flushed;
@@ -55,10 +54,10 @@ final class ScriptedMember {
   private int boot;
   private @Nullable RaftCore core;
 
-  /// Why the member has stopped for good, if it has.
+  /// The fatal error that stopped the member, if any.
   @Nullable String fatal;
 
-  /// The effects since the scenario last took them.
+  /// Effects not yet consumed by the scenario.
   final List<Envelope> sent = new ArrayList<>();
 
   final List<Entry> appliedNow = new ArrayList<>();
@@ -100,7 +99,7 @@ final class ScriptedMember {
     start();
   }
 
-  /// Wipes the disk, and starts the member as empty as a new one.
+  /// Wipes the disk and restarts the member empty.
   void wipe() {
     durableLog.clear();
     base = new EntryId(0, 0);
@@ -147,7 +146,7 @@ final class ScriptedMember {
         flushedConfiguration);
   }
 
-  /// Makes everything applied survive a crash. A snapshot that was recorded later survives already.
+  /// Makes the applied state durable. A snapshot recorded later is already durable.
   void flush() {
     if (applied.index() > flushed.index()) {
       flushed = applied;
@@ -217,8 +216,8 @@ final class ScriptedMember {
     return sequence;
   }
 
-  /// A marker that does not follow from the log replaces the log. The files of its snapshot are
-  /// complete already, so a restart finds the state (raft-S4).
+  /// A marker that does not match the log replaces it. The snapshot files are already complete, so
+  /// a restart finds the state (raft-S4).
   private void mark(SnapshotMarker marker) {
     Entry held = durableLog.get(marker.id().index());
     boolean leadsUpToIt =
@@ -235,7 +234,7 @@ final class ScriptedMember {
     return unsynced.size();
   }
 
-  /// Answers the oldest log read; returns false if there is none.
+  /// Completes the oldest pending log read. Returns false if there is none.
   boolean readLog() {
     if (logReads.isEmpty()) {
       return false;
@@ -254,8 +253,7 @@ final class ScriptedMember {
     return true;
   }
 
-  /// Applies the oldest `count` entries or snapshots that were handed out, and reports the last
-  /// one.
+  /// Applies the oldest `count` delivered entries or snapshots and reports the last one.
   void apply(int count) {
     for (int i = 0; i < count && !unapplied.isEmpty(); i++) {
       switch (unapplied.removeFirst()) {
@@ -277,7 +275,7 @@ final class ScriptedMember {
     appliedNow.add(entry);
     if (entry.kind() == EntryKind.CONFIGURATION) {
       ConfigChange change = ChangeText.parse(entry.payload().toStringUtf8());
-      // An illegal change is neutralised: the configuration stays (raft-M2, raft-M7).
+      // An illegal change is a no-op (raft-M2, raft-M7).
       if (ConfigChanger.apply(configuration, change)
           instanceof ConfigChanger.Outcome.Changed(var changed)) {
         configuration = changed;

@@ -6,7 +6,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 
-/// The names that a scenario gives to proposals and reads, and their outcomes.
+/// Tracks a scenario's named proposals and reads and their outcomes.
 final class Tokens {
   private final Map<String, Long> tokens = new HashMap<>();
   private final Map<Long, ProposalRefusal> refusals = new HashMap<>();
@@ -23,7 +23,7 @@ final class Tokens {
     refusals.put(token, refusal);
   }
 
-  /// Each read gets one verdict.
+  /// Each read completes exactly once.
   void decided(ReadVerdict verdict) {
     if (reads.put(verdict.token(), verdict) != null) {
       throw new AssertionError("second verdict: " + verdict);

@@ -22,8 +22,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 
-/// Observes everything that members do, without any knowledge of the implementation. Fails if an
-/// invariant of spec/raft.md §2 is broken that can be seen from outside.
+/// A black-box checker for the externally observable invariants in spec/raft.md §2.
 final class Witness {
   private record Boot(MemberId member, int boot) {}
 
@@ -67,8 +66,8 @@ final class Witness {
     member.refusals.clear();
   }
 
-  /// raft-I10, raft-I11: what a message promises is on the disk when it is sent, and nobody votes
-  /// twice.
+  /// raft-I10, raft-I11: the state that a message depends on is durable before it is sent, and no
+  /// member votes twice.
   private void checkVouchedFor(ScriptedMember member, Envelope envelope) {
     Ballot durable = member.durableState().ballot();
     long term = envelope.term();
@@ -95,8 +94,7 @@ final class Witness {
         .isTrue();
   }
 
-  /// raft-I1: there is one leader per term, ever. The same member after a restart counts as another
-  /// one.
+  /// raft-I1: at most one leader per term. A restarted member counts as a different leader.
   private void checkLeadership(ScriptedMember member) {
     Boot now = new Boot(member.id, member.boot());
     Boot known = leaders.putIfAbsent(member.role().term(), now);
@@ -118,7 +116,7 @@ final class Witness {
         .allMatch(held::contains);
   }
 
-  /// raft-I8: what a leader commits is on the disks of a quorum of its configuration.
+  /// raft-I8: a committed entry is durable on a quorum of the leader's configuration.
   private void noteCommit(ScriptedMember leader) {
     long commit = leader.core().commitIndex();
     if (commit
@@ -136,8 +134,8 @@ final class Witness {
     }
   }
 
-  /// raft-I6, raft-I10: no index or term falls within a boot, and what is committed is the same
-  /// everywhere.
+  /// raft-I6, raft-I10: index and term are monotonic within a boot, and all members commit the same
+  /// entries.
   private void checkCourse(ScriptedMember member) {
     Boot boot = new Boot(member.id, member.boot());
     long commit = member.core().commitIndex();

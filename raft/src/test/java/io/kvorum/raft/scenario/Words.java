@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/// One line of a scenario: its words in order, and its `key=value` pairs.
+/// A parsed scenario line: positional words and `key=value` arguments.
 final class Words {
   private final List<String> plain = new ArrayList<>();
   private final Map<String, String> named = new LinkedHashMap<>();
@@ -98,8 +98,8 @@ final class Words {
         .toList();
   }
 
-  /// The entries that follow `=`, with their payload: a membership change, as in
-  /// `3/4:+v4_explicit`, or else their own id.
+  /// The entries that follow `=`. The payload is either a membership change, as in
+  /// `3/4:+v4_explicit`, or the entry's ID.
   List<Entry> logFrom(int position) {
     return plain.subList(position, plain.size()).stream()
         .filter(word -> word.contains("/"))

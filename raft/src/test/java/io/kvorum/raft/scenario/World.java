@@ -25,8 +25,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Predicate;
 
-/// The members of a scenario and everything between them. It executes all commands that are not
-/// facts.
+/// The members and network of a scenario. Executes all commands except `expect`.
 final class World {
   private static final int MOST_STEPS = 20_000;
 
@@ -153,7 +152,7 @@ final class World {
     }
   }
 
-  /// Sends ticks to one member until it campaigns, or until it is clear that it will not.
+  /// Ticks a member until it campaigns or clearly will not.
   private void campaign(ScriptedMember member) {
     Ready.RoleChange before = member.role();
     int most = 2 * member.options.election().timeoutTicks();
@@ -196,8 +195,7 @@ final class World {
     member(words.member(1)).step(new Input.TransferLeadership(tokens.add(name), words.member(3)));
   }
 
-  /// `compact 1 7`: the state is durable up to 7, and the log may drop what it contains up to
-  /// there.
+  /// `compact 1 7`: the state is durable up to 7, so the log can be compacted up to that index.
   private void compact(Words words) {
     ScriptedMember member = member(words.member(1));
     member.flush();
@@ -273,8 +271,8 @@ final class World {
     }
   }
 
-  /// Takes messages from a link: all of one kind, or as many as `count` says; the newest ones if
-  /// the line says `last`.
+  /// Removes messages from a link: all of one kind, or `count` of them, taking the latest if `last`
+  /// is given.
   private List<Envelope> select(Words words) {
     List<Envelope> queue = network.queue(words.link(1));
     Predicate<Envelope> isMeant =
@@ -308,7 +306,7 @@ final class World {
     }
   }
 
-  /// Delivers a message to a member for which it was not meant.
+  /// Delivers a message to the wrong member.
   private void misroute(Envelope envelope, MemberId receiver) {
     member(receiver).step(new Input.Received(envelope));
   }
@@ -433,7 +431,7 @@ final class World {
     return moved;
   }
 
-  /// Checks everything that the members have done, and puts their messages into the network.
+  /// Checks the members' effects and enqueues their messages.
   private void collect() {
     for (ScriptedMember member : members.values()) {
       witness.observe(member);

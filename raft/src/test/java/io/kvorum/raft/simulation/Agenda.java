@@ -2,8 +2,7 @@ package io.kvorum.raft.simulation;
 
 import java.util.PriorityQueue;
 
-/// Virtual time, and the events that are due. Events come in the order of their time, and for the
-/// same time in the order in which they were added.
+/// The virtual clock and event queue. Events are ordered by time, with ties in insertion order.
 final class Agenda {
   private record Due(long atMicros, long order, Event event) implements Comparable<Due> {
     @Override
@@ -25,7 +24,7 @@ final class Agenda {
     due.add(new Due(nowMicros + Math.max(0, delayMicros), order++, event));
   }
 
-  /// Advances time to the next event and returns it. There always is one, because ticks never end.
+  /// Advances time to the next event and returns it. The queue is never empty because ticks recur.
   Event next() {
     Due next = due.remove();
     nowMicros = next.atMicros();

@@ -13,14 +13,14 @@ import java.util.Optional;
 import java.util.TreeSet;
 import java.util.random.RandomGenerator;
 
-/// The last phase of a run, called the calm. The faults stop; some members that are a quorum of
-/// every configuration run and are connected; and within a limited time they must work as a group
-/// (raft-I24, spec/raft.md §4.2).
+/// The final, fault-free phase of a run. A subset of members that is a quorum of every
+/// configuration is running and connected, and must converge within a deadline (raft-I24,
+/// spec/raft.md §4.2).
 final class Calm {
   private static final int SETTLE_TIMEOUTS = 20;
   private static final int STABLE_TIMEOUTS = 10;
 
-  /// A leadership transfer that was requested before the calm may still happen in this time.
+  /// A leadership transfer requested before this phase can still complete within this time.
   private static final int TRANSFER_TIMEOUTS = 2;
 
   /// Time for snapshots, and for logs that catch up entry by entry.
@@ -31,7 +31,7 @@ final class Calm {
   private final long timeoutMicros;
   private final TreeSet<MemberId> core = new TreeSet<>();
 
-  /// The members that take part in the settled group, each with its newest put.
+  /// The members of the converged group and the latest put of each.
   private final Map<MemberProcess, Long> settled = new LinkedHashMap<>();
 
   private final List<Long> reads = new ArrayList<>();
@@ -47,9 +47,9 @@ final class Calm {
     this.timeoutMicros = world.profile().options().election().timeoutTicks() * Profile.TICK_MICROS;
   }
 
-  /// Ends the faults. Returns false if the group cannot be expected to work again, because a change
-  /// needs a member whose disk was lost before. A removed member that has stopped is no such
-  /// reason: the others must be able to work without it.
+  /// Stops injecting faults. Returns false if the group cannot recover because a change requires a
+  /// member that lost its disk. A stopped, removed member does not count: the others must be able
+  /// to proceed without it.
   boolean begin() {
     world.becomeCalm();
     world.network().healCuts();
@@ -120,7 +120,7 @@ final class Calm {
     world.power().start(host);
   }
 
-  /// Whether the group has settled and stayed settled. Fails if this takes too long.
+  /// Whether the group has converged and remained stable. Fails after the deadline.
   boolean isOver() {
     if (world.nowMicros() < nextLookMicros) {
       return false;
@@ -161,8 +161,8 @@ final class Calm {
         && process.core.diskLatencyTicks() * Profile.TICK_MICROS >= timeoutMicros;
   }
 
-  /// Waits again until the group has settled, because a process has died in the calm. This happens
-  /// when an earlier disk error was reported only now.
+  /// Restarts the wait for convergence after a process died in this phase, which happens when an
+  /// earlier disk error surfaces late.
   private void startAnew() {
     settled.clear();
     reads.clear();
@@ -176,7 +176,7 @@ final class Calm {
     deadlineMicros = stableUntilMicros + SETTLE_TIMEOUTS * timeoutMicros;
     var members = leader().orElseThrow().configuration().members();
     for (MemberId outside : core) {
-      if (!members.contains(outside)) { // it is of no use: its peers would refuse it (raft-M11)
+      if (!members.contains(outside)) { // its peers would reject it (raft-M11)
         members.forEach(member -> separate(outside, member));
       }
     }
@@ -189,8 +189,7 @@ final class Calm {
     }
   }
 
-  /// Repeats a put that was refused, as a client does. In the calm a refusal is not the final
-  /// answer.
+  /// Retries a rejected put, as a client would. Rejections in this phase are transient.
   private long putAgainIfRefused(MemberProcess process, long token) {
     return world.clients().isRefused(token) ? world.clients().put(process) : token;
   }
@@ -223,7 +222,7 @@ final class Calm {
     return Optional.ofNullable(found);
   }
 
-  /// What the group still lacks to be settled; empty if it is settled.
+  /// Describes why the group has not converged, or returns an empty string if it has.
   private String missing() {
     Optional<MemberProcess> leader = leader();
     if (leader.isEmpty()) {

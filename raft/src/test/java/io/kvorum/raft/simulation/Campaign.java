@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongFunction;
 
-/// Runs many scenarios one after the other, and adds up their results.
+/// Runs scenarios sequentially and aggregates their results.
 final class Campaign {
   private static final int MOST_FAILURES = 20;
 
@@ -20,7 +20,7 @@ final class Campaign {
     this(MOST_FAILURES);
   }
 
-  /// @param mostFailures the campaign stops after this many
+  /// @param mostFailures the number of failures after which to stop
   Campaign(int mostFailures) {
     this.mostFailures = mostFailures;
   }

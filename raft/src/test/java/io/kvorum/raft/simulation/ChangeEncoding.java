@@ -12,7 +12,7 @@ import io.kvorum.raft.membership.MemberId;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Membership changes as payloads: an empty one leaves the joint configuration, others contain the
+/// Encodes membership changes as payloads: empty to leave the joint configuration, otherwise the
 /// transition and two bytes per step.
 final class ChangeEncoding {
   private static final byte ADD_VOTER = 1;

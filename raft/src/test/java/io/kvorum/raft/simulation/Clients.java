@@ -13,11 +13,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.random.RandomGenerator;
 
-/// Puts and reads at any member, and the history of their outcomes (raft-I18, raft-I19).
+/// Issues puts and reads at arbitrary members and checks their outcomes (raft-I18, raft-I19).
 final class Clients {
   private static final int HUGE_BYTES = 12_000;
 
-  /// A put: refused, applied at an index, or unknown.
+  /// A put: rejected, applied at an index, or unknown.
   private static final class Put {
     final RoleKind roleThen;
     boolean isRefused;
@@ -37,7 +37,7 @@ final class Clients {
   private final Map<Long, Read> reads = new HashMap<>();
   private long lastToken;
 
-  /// The highest index of which a client has seen the effect.
+  /// The highest index whose effect a client has observed.
   private long acknowledgedIndex;
 
   Clients(World world, RandomGenerator random) {
@@ -70,7 +70,7 @@ final class Clients {
     return token;
   }
 
-  /// Asks for a read, and returns its token.
+  /// Starts a read and returns its token.
   long read(MemberProcess at) {
     long token = nextToken();
     reads.put(token, new Read(at, acknowledgedIndex));
@@ -102,7 +102,7 @@ final class Clients {
     return reads.containsKey(readToken);
   }
 
-  /// A member has applied a put. Only the first member that applies an entry matters.
+  /// Records that a member applied a put. Only the first member to apply an entry matters.
   void applied(MemberProcess process, Entry entry) {
     acknowledgedIndex = Math.max(acknowledgedIndex, entry.index());
     if (entry.payload().size() < KvState.PUT_BYTES) {

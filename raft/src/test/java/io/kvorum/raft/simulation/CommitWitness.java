@@ -13,7 +13,7 @@ import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.quorum.Quorum;
 import java.util.Arrays;
 
-/// The one committed log, as it grew, and whether the members agree with it (raft-I4, raft-I5,
+/// Tracks the global committed log and checks that every member agrees with it (raft-I4, raft-I5,
 /// raft-I6, raft-I8, raft-R12).
 final class CommitWitness {
   private final World world;
@@ -92,7 +92,7 @@ final class CommitWitness {
     }
     if (holder == null && judgement == Judgement.CONSEQUENCES) {
       if (!leader.issued.covers(commit) || leader.issued.termAt(commit) != term) {
-        return; // it will have been handed to storage by the next step
+        return; // it will be submitted to storage by the next step
       }
       holder = leader.issued;
     }
@@ -141,8 +141,8 @@ final class CommitWitness {
     }
   }
 
-  /// raft-I4: a new leader has everything that leaders of earlier terms have committed, on its disk
-  /// or in a write that is in progress.
+  /// raft-I4: a new leader has every entry committed in earlier terms, on disk or in an in-flight
+  /// write.
   void requireComplete(MemberProcess leader) {
     long term = leader.core.roleNow().term();
     long required = committedTo;
@@ -160,8 +160,8 @@ final class CommitWitness {
         committed);
   }
 
-  /// raft-R12: entries are handed out without gaps and only when they are durable on this member,
-  /// and none while a snapshot waits to be installed.
+  /// raft-R12: entries are delivered without gaps, only once locally durable, and never while a
+  /// snapshot install is pending.
   void drained(MemberProcess process, Ready ready) {
     if (ready.install().isPresent()) {
       process.seen.handedOut = ready.install().get().id().index();

@@ -5,7 +5,7 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 
-/// How often each situation has occurred.
+/// Counts how often each coverage point was hit.
 final class Coverage {
   private final Map<Sometimes, Long> counts = new EnumMap<>(Sometimes.class);
 

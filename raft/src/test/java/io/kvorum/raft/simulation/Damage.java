@@ -11,8 +11,7 @@ import java.util.List;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/// Losses from which a member does not recover. They never hit so many members that no quorum is
-/// left.
+/// Injects unrecoverable data loss, always leaving a quorum intact.
 final class Damage {
   private final World world;
   private final RandomGenerator random;
@@ -59,7 +58,7 @@ final class Damage {
     }
   }
 
-  /// Deletes the directory of the log, and keeps that of the state machine.
+  /// Deletes the log directory but keeps the state machine's.
   void wipe() {
     Host host = victim();
     if (host != null) {
@@ -69,7 +68,7 @@ final class Damage {
     }
   }
 
-  /// A host without which there is still a quorum of every current and possible configuration.
+  /// Returns a host whose loss leaves a quorum of every current and possible configuration.
   private @Nullable Host victim() {
     Host host = world.hosts().get(random.nextInt(world.hosts().size()));
     return host.process().isPresent() && !host.isDamaged && isDispensable(host.id) ? host : null;

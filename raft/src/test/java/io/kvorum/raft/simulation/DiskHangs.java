@@ -31,8 +31,8 @@ final class DiskHangs {
   // Null before the first hang.
   private @Nullable Hang hang;
 
-  /// Whether the leader got a new entry early in the hang. Otherwise an idle follower cannot know
-  /// that its disk hangs.
+  /// Whether the leader received a new entry early in the hang. An idle follower cannot detect a
+  /// hung disk.
   private boolean isNoticeable;
 
   DiskHangs(World world) {

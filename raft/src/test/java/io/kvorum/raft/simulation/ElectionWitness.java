@@ -11,7 +11,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 
-/// Who led and who voted for whom, over all boots (raft-I1, raft-I4, raft-I10, raft-I11, raft-I12,
+/// Checks leaders and votes across all restarts (raft-I1, raft-I4, raft-I10, raft-I11, raft-I12,
 /// raft-I21).
 final class ElectionWitness {
   private record Leadership(MemberId member, int boot) {}
@@ -90,7 +90,7 @@ final class ElectionWitness {
       case RaftMessage.PreVoteRequest _ -> allowed++;
       case RaftMessage.PreVoteReply(var answer, _) -> {
         if (answer == Answer.GRANTED) {
-          allowed = Math.max(allowed, term); // echoes the term asked for
+          allowed = Math.max(allowed, term); // echoes the requested term
         } else {
           requireTerm(process, durable, term);
         }

@@ -5,16 +5,16 @@ import io.kvorum.raft.Ready.LogRead;
 import io.kvorum.raft.Ready.SnapshotWanted;
 import io.kvorum.raft.membership.MemberId;
 
-/// The events of the simulation. Events of a process are ignored once that process has ended.
+/// A simulation event. Events for a process that has exited are ignored.
 sealed interface Event {
-  /// An event of one running process. It waits while that process is paused.
+  /// An event for a running process, deferred while the process is paused.
   sealed interface OfProcess extends Event {
     MemberProcess process();
   }
 
   record Tick(MemberProcess process) implements OfProcess {}
 
-  /// The current write to the disk has ended.
+  /// The in-flight disk write has completed.
   record DiskDone(MemberProcess process) implements OfProcess {}
 
   record Apply(MemberProcess process) implements OfProcess {}
@@ -26,7 +26,7 @@ sealed interface Event {
 
   record TakeCheckpoint(MemberProcess process, SnapshotWanted wanted) implements OfProcess {}
 
-  /// Nothing listens any more at the address of `peer`.
+  /// Nothing is listening at the address of `peer` anymore.
   record PeerGone(MemberProcess process, MemberId peer) implements OfProcess {}
 
   /// The process is connected to `peer` in both directions.
@@ -38,13 +38,13 @@ sealed interface Event {
 
   record Restart(Host host) implements Event {}
 
-  /// A pause has ended. Events that waited for this happen now.
+  /// Ends a pause and delivers the deferred events.
   record Resume(Host host) implements Event {}
 
   record ClientTurn() implements Event {}
 
   record FaultTurn(Fault fault) implements Event {}
 
-  /// The cut number `cut` ends.
+  /// Heals partition number `cut`.
   record Heal(long cut) implements Event {}
 }

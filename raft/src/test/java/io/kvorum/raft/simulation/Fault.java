@@ -1,10 +1,10 @@
 package io.kvorum.raft.simulation;
 
-/// A class of faults that each seed switches on or off (spec/raft.md §4.1).
+/// A fault type that each seed enables or disables (spec/raft.md §4.1).
 enum Fault {
   /// Members' clocks run between half and double speed.
   CLOCK_RATE,
-  /// A member is paused, and receives everything that arrived in the meantime when it continues.
+  /// A member is paused and receives its backlog on resume.
   PAUSE,
   /// After a pause, a member gets all the ticks that it has missed.
   TICK_BURST,
@@ -18,13 +18,14 @@ enum Fault {
   CLOG,
   /// A link accepts only a limited number of messages at a time.
   NARROW_LINK,
-  /// Cuts the network: one member alone, halves, random groups, one direction, or a bridge.
+  /// Partitions the network: one isolated member, halves, random groups, one direction, or a
+  /// bridge.
   PARTITION,
-  /// Connections are reported as broken and processes as ended, sometimes wrongly.
+  /// Connections are reported as broken and processes as down, sometimes falsely.
   UNREACHABLE,
-  /// A process dies, but its machine runs on.
+  /// A process dies but its machine stays up.
   KILL,
-  /// A machine loses what was not synced, sector by sector.
+  /// A machine loses unsynced data, sector by sector.
   POWER_LOSS,
   /// All members stop at the same time.
   BLACKOUT,
@@ -39,7 +40,7 @@ enum Fault {
   SHORT_WRITE,
   FORCE_FAILURE,
   DISK_FULL,
-  /// A bit of a durable log flips; never on so many members that no quorum is left.
+  /// A bit flips in a durable log. A quorum is always left intact.
   BIT_ROT,
   /// A log directory is lost. Its member must not start again under the same id.
   WIPE,

@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.random.RandomGenerator;
 
-/// Causes the faults that need a time of their own. Other faults are drawn where they happen.
+/// Injects scheduled faults. Other faults are injected inline where they occur.
 final class FaultInjector {
   private final World world;
   private final RandomGenerator random;
@@ -26,7 +26,7 @@ final class FaultInjector {
     this.damage = new Damage(world, random);
   }
 
-  /// Schedules the first fault of each class.
+  /// Schedules the first fault of each type.
   void begin() {
     for (Fault fault : world.profile().faultGapMicros().keySet()) {
       scheduleNext(fault);
@@ -92,8 +92,8 @@ final class FaultInjector {
     return world.hosts().get(random.nextInt(world.hosts().size()));
   }
 
-  /// A running process. In half of the cases it is a leader, if there is one, because faults do the
-  /// most harm there.
+  /// Picks a running process, choosing a leader half the time because faults there are the most
+  /// disruptive.
   private Optional<MemberProcess> running() {
     List<MemberProcess> running = world.running();
     if (random.nextBoolean()) {
@@ -145,8 +145,8 @@ final class FaultInjector {
     }
   }
 
-  /// Makes one force fail and the next one report success, because after a failure the page cache
-  /// considers its pages to be clean.
+  /// Fails one fsync and lets the next succeed, because the kernel marks the pages clean after a
+  /// failure.
   private static void failForce(MemberProcess process) {
     FaultyFiles files = process.host.files;
     files.setHook(

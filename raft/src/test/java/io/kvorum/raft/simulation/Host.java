@@ -16,8 +16,7 @@ import java.util.TreeMap;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/// The machine of one member: its disks, its clock, and the process that runs on it, if there is
-/// one.
+/// A member's machine: its disks, its clock and its process, if running.
 final class Host {
   private static final long CLUSTER = 0x5151;
 
@@ -25,12 +24,12 @@ final class Host {
   final LogIdentity identity;
   final LogOptions logOptions;
 
-  /// What is on the disk of the log, as far as the witnesses know.
+  /// The durable log contents, as known to the checkers.
   LogImage durable;
 
   FaultyFiles files = new FaultyFiles();
 
-  /// The state machine as its files contain it.
+  /// The flushed state of the state machine.
   KvState flushed;
 
   /// Received snapshots that are complete and durable, by index.
@@ -54,15 +53,13 @@ final class Host {
   /// Damaged, wiped or decommissioned. The member never starts again.
   boolean isLost;
 
-  /// The member was removed from the group and has stopped for good, because the others no longer
-  /// need it.
+  /// The member was removed and has stopped permanently because the others no longer need it.
   boolean hasLeft;
 
-  /// The log was damaged on purpose, so a start may be refused.
+  /// The log was deliberately corrupted, so startup may fail.
   boolean isDamaged;
 
-  /// The log lacks a sector that was synced, and contains a proof of it, so a start must be
-  /// refused.
+  /// The log has provably lost a synced sector, so startup must fail.
   boolean hasLostSector;
 
   /// Storage commands of the last process that were not reported as durable.

@@ -1,10 +1,10 @@
 package io.kvorum.raft.simulation;
 
-/// Which rules the witnesses check.
+/// Selects which invariants are checked.
 enum Judgement {
   EVERYTHING,
-  /// Checks the consequences only, and not the rules about what must be durable when (raft-I8,
-  /// raft-I9, raft-I11, raft-I13, raft-I22). This shows that the simulation really produces the
-  /// failures that these rules prevent.
+  /// Skips the durability rules (raft-I8, raft-I9, raft-I11, raft-I13, raft-I22) and checks only
+  /// their consequences. This shows that the simulation can produce the failures that those rules
+  /// prevent.
   CONSEQUENCES
 }

@@ -51,7 +51,7 @@ final class KvState {
     return configuration;
   }
 
-  /// Whether `member` has left the group, after which its connections are refused.
+  /// Whether `member` was removed, after which its connections are rejected.
   boolean hasRemoved(MemberId member) {
     return (removedMembers >>> member.value() & 1) == 1;
   }
@@ -60,7 +60,7 @@ final class KvState {
     return revision;
   }
 
-  /// Two members have the same value exactly if they have applied the same entries.
+  /// Equal on two members if and only if they have applied the same entries.
   long prefixHash() {
     return prefixHash;
   }

@@ -10,8 +10,8 @@ import java.util.Arrays;
 import java.util.Optional;
 import java.util.function.LongUnaryOperator;
 
-/// What storage commands make of a log. It keeps a hash of the whole prefix at each index: if two
-/// images have the same hash at an index, they contain the same entries up to there.
+/// A model of the log that results from storage commands. Keeps a prefix hash per index, so two
+/// images with equal hashes at an index have the same entries up to it.
 final class LogImage {
   private long baseIndex;
   // Slot i belongs to index baseIndex + i; slot 0 is the base itself.
@@ -22,7 +22,7 @@ final class LogImage {
   private Ballot ballot;
   private long commitIndex;
 
-  /// The log of a member that contains only its founding marker.
+  /// Creates a log that contains only the bootstrap marker.
   LogImage(EntryId founding) {
     baseIndex = founding.index();
     terms[0] = founding.term();

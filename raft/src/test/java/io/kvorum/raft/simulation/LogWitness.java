@@ -16,8 +16,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/// Compares what storage was given, what it reported as durable, and what a recovery has found
-/// (raft-I2, raft-I3, raft-I7, raft-I9, raft-I11, raft-I13, raft-I17, raft-I22, raft-I25).
+/// Cross-checks submitted writes, writes reported as durable, and recovered state (raft-I2,
+/// raft-I3, raft-I7, raft-I9, raft-I11, raft-I13, raft-I17, raft-I22, raft-I25).
 final class LogWitness {
   private final World world;
   private final CommitWitness commits;
@@ -123,8 +123,8 @@ final class LogWitness {
     }
   }
 
-  /// raft-R7: each refusal that makes the leader probe further back skips all entries of one term
-  /// that only one of the two logs contains.
+  /// raft-R7: each rejection that makes the leader probe further back skips a whole term that only
+  /// one of the two logs contains.
   private void refused(MemberProcess follower, Envelope envelope, long rejectedIndex) {
     if (envelope.term() <= world.lastTermBeforeCalm()) {
       return; // appends that were late, repeated or lost prove nothing
@@ -162,7 +162,7 @@ final class LogWitness {
     }
     LogImage durable = process.host.durable;
     if (durable.ballot().term() != envelope.term()) {
-      return; // answers the leader of an earlier term
+      return; // a reply to a stale leader
     }
     Violation.unless(
         index <= durable.lastIndex(),
@@ -189,8 +189,8 @@ final class LogWitness {
     }
   }
 
-  /// raft-I9, raft-I22: a recovery finds what was durable, and possibly some of the later commands,
-  /// each as a whole.
+  /// raft-I9, raft-I22: recovery finds everything that was durable, plus possibly some complete
+  /// later commands.
   void recovered(Host host, RecoveredLog recovered, StartState start) {
     LogImage image = host.durable;
     long durableCommit = image.commitIndex();
@@ -207,7 +207,7 @@ final class LogWitness {
           host.durable.last(),
           host.durable.ballot());
       if (taken == underWay.size()) {
-        break; // the rule is broken, and its consequences will show
+        break; // the rule is violated; later checks catch the consequences
       }
       if (taken == 0) {
         image = new LogImage(image);

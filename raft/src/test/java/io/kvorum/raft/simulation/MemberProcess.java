@@ -22,10 +22,10 @@ import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/// One boot of a member: the real core and log, in a shell that does everything in the same order
-/// as `RaftNode`, with virtual time in place of its threads.
+/// One incarnation of a member: the real core and log, driven in the same order as `RaftNode` but
+/// on virtual time instead of threads.
 final class MemberProcess {
-  /// Returns control to the event loop when the process dies in the middle of its work.
+  /// Unwinds to the event loop when the process dies mid-step.
   static final class Died extends RuntimeException {
     final transient MemberProcess process;
 
@@ -35,14 +35,14 @@ final class MemberProcess {
     }
   }
 
-  /// The tasks of the thread `log`.
+  /// A task of the `log` thread.
   private sealed interface LogTask {
     record Write(Persist command) implements LogTask {}
 
     record Drop(long index) implements LogTask {}
   }
 
-  /// The tasks of the thread `apply`.
+  /// A task of the `apply` thread.
   private sealed interface ApplyTask {
     record Take(Entry entry) implements ApplyTask {}
 
@@ -53,17 +53,17 @@ final class MemberProcess {
   final int boot;
   final RaftCore core;
 
-  /// What was handed to storage, durable or not.
+  /// Everything submitted to storage, durable or not.
   final LogImage issued;
 
   final Deque<Persist> undurable = new ArrayDeque<>();
 
-  /// What the witnesses have seen last.
+  /// The state last observed by the checkers.
   final Seen seen;
 
   long lastTickMicros;
 
-  /// The term of a campaign that a leader has asked for.
+  /// The term of a campaign triggered by a leadership transfer.
   long transferTerm;
 
   private final World world;
@@ -100,13 +100,13 @@ final class MemberProcess {
     return state;
   }
 
-  /// The configuration of which the core was told last.
+  /// The configuration last reported to the core.
   Configuration configuration() {
     return configuration;
   }
 
-  /// Whether the core knows that a change or a snapshot is committed, and it is not applied yet.
-  /// Storage may not have got this change yet, nor the truncation of an earlier one.
+  /// Whether the core knows of a committed but unapplied change or snapshot. Storage may not yet
+  /// have received that change, or the truncation of an earlier one.
   boolean knowsOfUnappliedChange() {
     long applied = state.appliedIndex();
     return CoreProbe.base(core).index() > applied
@@ -118,17 +118,17 @@ final class MemberProcess {
                         && entry.index() <= core.commitIndex());
   }
 
-  /// Lets the process die after this many more effects.
+  /// Crashes the process after this many more effects.
   void crashAfterEffects(long effects) {
     effectsUntilCrash = effects;
   }
 
-  /// Lets the process die at this many more operations on the files of the log.
+  /// Crashes the process after this many more log file operations.
   void crashAfterFileSteps(long steps) {
     host.files.crashAtStep(steps);
   }
 
-  /// Steps the core and does the work that it returns, unless further inputs should join the batch.
+  /// Steps the core and processes its output, unless more inputs are to be batched.
   void step(Input input) {
     core.step(input);
     world.witnesses().commits().stepped(this, input); // before a crash can hide it
@@ -186,7 +186,7 @@ final class MemberProcess {
   private void send(Envelope envelope) {
     world.witnesses().sent(this, envelope);
     if (state.hasRemoved(envelope.to())) {
-      return; // nobody keeps a connection to a removed member
+      return; // members keep no connections to a removed member
     }
     if (envelope.message() instanceof SnapshotOffer(var marker)) {
       world.streams().open(this, envelope, marker);
@@ -202,7 +202,7 @@ final class MemberProcess {
     scheduleWrite();
   }
 
-  /// Takes all waiting tasks into one write, up to a drop of the prefix.
+  /// Batches all queued tasks into one write, up to the next prefix drop.
   private void scheduleWrite() {
     if (!writing.isEmpty()) {
       return;
@@ -221,7 +221,7 @@ final class MemberProcess {
     }
   }
 
-  /// The current write has ended, and its commands are durable.
+  /// Completes the in-flight write, making its commands durable.
   void diskDone() {
     if (world.nowMicros() < host.stalledUntilMicros) {
       world.after(world.diskMicros(host), new Event.DiskDone(this));
@@ -240,9 +240,8 @@ final class MemberProcess {
     void run() throws IOException;
   }
 
-  /// A crash in a file operation is a crash of the process, even if it happened while the next
-  /// segment was being prepared. Any other failure makes the log unusable, and the process exits
-  /// (raft-W8).
+  /// A crash in a file operation crashes the process, even during segment preallocation. Any other
+  /// failure poisons the log, and the process exits (raft-W8).
   private void onDisk(DiskWork work) {
     boolean hasFailed = false;
     try {
@@ -276,8 +275,8 @@ final class MemberProcess {
     }
   }
 
-  /// Tries to connect to the other members. Returns whether enough of them refuse this member
-  /// because it was removed (raft-M10).
+  /// Tries to connect to the other members. Returns whether enough of them reject this member as
+  /// removed (raft-M10).
   boolean mayLeave() {
     if (state.hasRemoved(id())) {
       departure.removalApplied();
@@ -324,8 +323,8 @@ final class MemberProcess {
     }
   }
 
-  /// Flushes the state machine. The log may then drop its prefix, except for the entries that an
-  /// outgoing snapshot still has to connect to (raft-S8).
+  /// Flushes the state machine. The log can then drop its prefix, except for entries pinned by an
+  /// outgoing snapshot (raft-S8).
   void flush() {
     host.flushed = state.copy();
     host.snapshots.headMap(host.flushed.appliedIndex(), true).clear();

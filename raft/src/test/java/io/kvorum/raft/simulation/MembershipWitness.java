@@ -15,8 +15,8 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/// Every configuration that was ever in force (raft-I15), and whether any two that could decide
-/// something at the same time have intersecting quorums (raft-I16).
+/// Checks every applied configuration (raft-I15), and that any two that can be active concurrently
+/// have intersecting quorums (raft-I16).
 final class MembershipWitness {
   private record Pair(Configuration first, Configuration second) {}
 
@@ -32,19 +32,18 @@ final class MembershipWitness {
     byIndex.put(1L, world.founders());
   }
 
-  /// The newest configuration that any member has applied.
+  /// The latest configuration applied by any member.
   Configuration newest() {
     return byIndex.lastEntry().getValue();
   }
 
-  /// A leader is about to propose a change. Its entry gets this index if it is not refused.
+  /// Records that a leader is about to propose a change, which gets this index unless rejected.
   void proposed(long index, ConfigChange change) {
     proposed.add(new Proposed(index, change));
   }
 
-  /// The configurations that may follow the newest one. The change may be in a core, a log, a write
-  /// that is in progress, or a message. None of these was proposed before the newest one was in
-  /// force (raft-M3).
+  /// The configurations that can follow the latest one. The change may be in a core, a log, an
+  /// in-flight write or a message. None was proposed before the latest one took effect (raft-M3).
   List<Configuration> possible() {
     List<Configuration> possible = new ArrayList<>();
     for (Proposed one : proposed) {
@@ -55,7 +54,7 @@ final class MembershipWitness {
     return possible;
   }
 
-  /// Checks the configuration that a process has in force after it has applied an entry.
+  /// Checks a process's active configuration after it applies an entry.
   void configured(MemberProcess process) {
     long index = process.state().appliedIndex();
     Configuration configuration = process.state().configuration();

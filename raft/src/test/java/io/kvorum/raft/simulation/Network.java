@@ -6,16 +6,16 @@ import io.kvorum.raft.membership.MemberId;
 import java.util.Arrays;
 import java.util.random.RandomGenerator;
 
-/// Directed links between all pairs of hosts. Messages are lost, delayed, repeated and blocked at
-/// random, and none passes a cut.
+/// Directed links between all hosts. Messages are randomly lost, delayed, duplicated and blocked,
+/// and never cross a partition.
 ///
-/// Proposals that are forwarded to a leader are never repeated, because the transport delivers them
-/// at most once (raft-B2).
+/// Forwarded proposals are never duplicated, because the transport delivers them at most once
+/// (raft-B2).
 final class Network {
   private static final int OLD_MESSAGES = 64;
   private static final long CALM_DELAY_MICROS = 20;
 
-  /// More hosts than any run ever has.
+  /// An upper bound on the hosts in any run.
   static final int MOST_HOSTS = 64;
 
   private final World world;
@@ -113,8 +113,8 @@ final class Network {
     isCut[slot(from)][slot(to)] = true;
   }
 
-  /// Since when messages have passed between the two members in both directions without a break;
-  /// `Long.MAX_VALUE` if they do not pass now.
+  /// Returns since when the two members have been continuously connected in both directions, or
+  /// `Long.MAX_VALUE` if they are not.
   long wholeSinceMicros(MemberId one, MemberId other) {
     return isCut(one, other) || isCut(other, one)
         ? Long.MAX_VALUE
@@ -143,7 +143,7 @@ final class Network {
     }
   }
 
-  /// Ends all faults of the network, except cuts, which are healed separately.
+  /// Stops all network faults except partitions, which are healed separately.
   void becomeReliable() {
     reliableSinceMicros = world.nowMicros();
     lossPercent = 0;

@@ -16,8 +16,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.random.RandomGenerator;
 
-/// Changes the membership now and then, and takes care (raft-M15) that the members that are alive
-/// remain a quorum. Also sends illegal changes, which must be refused.
+/// Periodically changes the membership while keeping a live quorum (raft-M15). Also submits illegal
+/// changes, which must be rejected.
 final class Operator {
   private static final int MOST_MEMBERS = 9;
 
@@ -55,7 +55,7 @@ final class Operator {
     }
   }
 
-  /// Starts a transfer to a member that loses its vote before it is told to campaign.
+  /// Starts a transfer to a member that stops being a voter before it is told to campaign.
   private void transferToOneThatLeaves(
       MemberProcess leader, Configuration now, Configuration next) {
     for (MemberId voter : now.voters()) {
@@ -100,7 +100,7 @@ final class Operator {
     return new Alter(steps, transition);
   }
 
-  /// Removes voters until one is left, and sometimes adds one, so that there is always more to do.
+  /// Removes voters until one is left, occasionally adding one so that removals can continue.
   private Step shrinkingStep(Configuration now) {
     List<MemberId> voters = List.copyOf(now.voters());
     boolean mayGrow = voters.size() < 3 && world.mayAddHost();

@@ -16,10 +16,10 @@ record Outcome(
 
   /// A failure of the run.
   ///
-  /// @param invariant its number in spec/raft.md §2, or `P` for a check inside the product
+  /// @param invariant its number in spec/raft.md §2, or `P` for an assertion in production code
   record Failure(String invariant, Throwable cause) {}
 
-  /// Everything that a reader needs: how to repeat the run, what failed, and what happened before.
+  /// Returns the command that reproduces the run, the failure and the preceding events.
   String report() {
     StringBuilder text = new StringBuilder();
     failure.ifPresent(

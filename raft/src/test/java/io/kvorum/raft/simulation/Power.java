@@ -14,7 +14,7 @@ import java.io.IOException;
 import java.util.SplittableRandom;
 import java.util.random.RandomGenerator;
 
-/// Ends processes in every possible way, and starts them again with the real recovery.
+/// Stops and crashes processes, and restarts them through the real recovery path.
 final class Power {
   private final World world;
   private final RandomGenerator random;
@@ -24,7 +24,7 @@ final class Power {
     this.random = random;
   }
 
-  /// A process has died in the middle of its work.
+  /// Handles a process that died mid-step.
   void died(MemberProcess process) {
     if (world.isRunning(process)) {
       if (losesPower()) {
@@ -39,14 +39,14 @@ final class Power {
     return world.profile().has(Fault.POWER_LOSS) && random.nextBoolean();
   }
 
-  /// The process dies, but the page cache survives.
+  /// Kills the process. The page cache survives.
   void kill(Host host) {
     tear(host);
     host.files = host.files.afterKill();
     goDown(host);
   }
 
-  /// The machine loses its power, and everything that was not synced.
+  /// Simulates a power loss, discarding unsynced data.
   void lose(Host host) {
     tear(host);
     host.files = host.files.afterPowerLoss(random);
@@ -66,8 +66,8 @@ final class Power {
     world.after(World.exponential(random, ticks * Profile.TICK_MICROS), new Event.Restart(host));
   }
 
-  /// The kernel closes the connections of the process and refuses new ones. Other members do not
-  /// always notice: a machine without power sends nothing.
+  /// The kernel closes the process's connections and refuses new ones. Peers do not always notice,
+  /// since a powered-off machine sends nothing.
   private void tellOthers(Host gone) {
     if (world.profile().has(Fault.UNREACHABLE) && !world.isCalm()) {
       for (MemberProcess process : world.running()) {
@@ -87,7 +87,7 @@ final class Power {
     }
   }
 
-  /// A removed member ends its process, and is never started again.
+  /// Permanently stops a removed member.
   void leave(Host host) {
     host.hasLeft = true;
     host.files.crash();
@@ -95,7 +95,7 @@ final class Power {
     world.coverage().saw(Sometimes.REMOVED_MEMBER_LEFT);
   }
 
-  /// Takes a host out of service for good.
+  /// Permanently takes a host out of service.
   void decommission(Host host) {
     host.files.crash();
     host.goesDown();
@@ -143,9 +143,8 @@ final class Power {
     decommission(host);
   }
 
-  /// Opens the log. If the log begins after the state of the state machine, a snapshot was recorded
-  /// and a crash interrupted its installation. The installation is then repeated from the files of
-  /// the oldest snapshot that fits.
+  /// Opens the log. If it starts beyond the state machine's applied index, a crash interrupted a
+  /// snapshot install, which is redone from the oldest matching snapshot.
   private Recovery open(Host host) throws IOException {
     UnusableLogException gap;
     try {

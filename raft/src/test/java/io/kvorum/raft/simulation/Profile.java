@@ -8,10 +8,10 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.random.RandomGenerator;
 
-/// The world of one seed: the group, its limits, and the faults with their rates.
+/// The parameters derived from a seed: the group, its limits, and the faults and their rates.
 ///
-/// @param faultGapMicros mean time between two faults of a class that is switched on
-/// @param segmentBytes capacity of the segments of the logs
+/// @param faultGapMicros mean time between two faults of an enabled type
+/// @param segmentBytes log segment capacity
 record Profile(
     Preset preset,
     int voters,
@@ -22,28 +22,28 @@ record Profile(
     int segmentBytes) {
   static final long TICK_MICROS = 1_000;
 
-  /// One in this many worlds of a swarm has cuts as its only faults.
+  /// One in this many swarm profiles has partitions as its only fault.
   private static final int ONE_IN_ONLY_CUT = 20;
 
   Profile {
     faultGapMicros = new EnumMap<>(faultGapMicros);
   }
 
-  /// A kind of worlds.
+  /// A family of profiles.
   enum Preset {
-    /// Every class of faults is switched on or off at random.
+    /// Each fault type is enabled at random.
     SWARM,
-    /// Slow disks and crashes that lose what was not synced, and few other faults. The rules about
-    /// durability protect against these (spec/raft.md §4.4).
+    /// Mostly slow disks and crashes that lose unsynced data. Exercises the durability rules
+    /// (spec/raft.md §4.4).
     SLOW_DISK,
-    /// Only cuts, with pre-votes and quorum checks: a leader that can be reached must stay
+    /// Partitions only, with PreVote and CheckQuorum: a reachable leader must stay leader
     /// (spec/raft.md §4.2).
     PARTIAL_CONNECTIVITY,
-    /// Small groups that remove members again and again, down to one, while processes die and
-    /// messages are lost. They show what a removed member leaves behind (raft-M10, decision 21).
+    /// Small groups that repeatedly shrink to one member under crashes and message loss. Exercises
+    /// member removal (raft-M10, decision 21).
     SHRINKING,
-    /// Disks that lose synced sectors. Such a log must be refused, because its member would have
-    /// forgotten what it has acknowledged (raft-W10).
+    /// Disks that lose synced sectors. Such a log must be rejected, because the member would have
+    /// lost acknowledged entries (raft-W10).
     LOST_SECTORS,
     /// Only disks that hang or are very slow for many election timeouts. A healthy member must take
     /// over if it can, and otherwise the leader must stay (raft-I26).
@@ -53,13 +53,15 @@ record Profile(
   /// Mean durations, in microseconds of virtual time.
   record Pace(
       long networkMicros, long diskMicros, long applyMicros, long flushMicros, long clientMicros) {
-    /// With so few puts that an isolated member's log is still new enough for it to be elected.
+    /// Lowers the put rate so that an isolated member's log stays current enough to win an
+    /// election.
     Pace withQuietClients() {
       return new Pace(networkMicros, diskMicros, applyMicros, flushMicros, clientMicros * 100);
     }
   }
 
-  /// The world of `seed`, without the faults in `off` and with at most `maxVoters` founders.
+  /// Derives the profile for `seed`, without the faults in `off` and with at most `maxVoters`
+  /// initial voters.
   static Profile draw(long seed, Preset preset, Set<Fault> off, int maxVoters) {
     SplittableRandom random = new SplittableRandom(seed);
     Set<Fault> on = faults(preset, random);
@@ -95,7 +97,7 @@ record Profile(
     return faultGapMicros.containsKey(fault);
   }
 
-  /// Whether nothing may end the term of a leader that reaches a quorum (spec/raft.md §4.2).
+  /// Whether a leader that can reach a quorum must keep its term (spec/raft.md §4.2).
   boolean sparesLeaders() {
     return EnumSet.of(Fault.PARTITION).containsAll(faultGapMicros.keySet())
         && options.election().preVote()

@@ -8,9 +8,8 @@ import io.kvorum.raft.quorum.Quorum;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// Checks that a leader continues to lead while it reaches a quorum and this quorum reaches it,
-/// whichever other links are cut (spec/raft.md §4.2). It only judges worlds whose only faults are
-/// cuts.
+/// Checks that a leader keeps leading while it has two-way connectivity with a quorum, regardless
+/// of other partitions (spec/raft.md §4.2). Applies only when partitions are the only fault.
 final class ReachabilityWitness {
   /// How long links must have worked before a leader can rely on them.
   private static final int PATIENCE_TIMEOUTS = 3;
@@ -23,7 +22,7 @@ final class ReachabilityWitness {
   // Null while no leader can rely on its links.
   private @Nullable Secured secured;
 
-  /// Even an ordinary disk is sometimes slow enough for its leader to hand over (raft-H3).
+  /// Even a normal disk is occasionally slow enough to trigger a leadership transfer (raft-H3).
   private long excusedUntilMicros;
 
   ReachabilityWitness(World world) {
@@ -68,8 +67,8 @@ final class ReachabilityWitness {
     }
   }
 
-  /// Looks for a quorum on which the leader can rely. There is none if a member of a later term can
-  /// be heard, because that would end this term (raft-T2).
+  /// Finds a quorum that the leader can rely on. There is none if a member with a higher term can
+  /// reach it, since that would end its term (raft-T2).
   private void look(MemberProcess leader) {
     long term = leader.core.roleNow().term();
     List<MemberId> reached =

@@ -5,13 +5,12 @@ import java.util.Locale;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/// Everything that determines a run.
+/// The inputs that determine a run.
 ///
-/// @param variation selects another course of events in the same world; 0 is that of the seed
-///   itself
-/// @param off classes of faults that never happen, whatever the seed says
-/// @param maxVoters the highest number of founders
-/// @param steps events before the faults end
+/// @param variation selects a different event schedule for the same profile; 0 is the seed's own
+/// @param off fault types that are disabled regardless of the seed
+/// @param maxVoters the maximum number of initial voters
+/// @param steps the number of events before faults stop
 record Scenario(
     long seed,
     int variation,

@@ -3,7 +3,7 @@ package io.kvorum.raft.simulation;
 import io.kvorum.raft.RaftCore;
 import io.kvorum.raft.Ready.RoleChange;
 
-/// The state of a process when the witnesses last saw it.
+/// The state of a process as last observed by the checkers.
 final class Seen {
   RoleChange role;
   long commitIndex;
@@ -11,7 +11,7 @@ final class Seen {
   /// The index that the next applied entry must have.
   long nextToApply;
 
-  /// The last entry that was handed out for applying.
+  /// The index of the last entry delivered to the applier.
   long handedOut;
 
   /// The first index of the current leadership, if this process leads.

@@ -7,9 +7,9 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 
-/// Looks for a smaller scenario that still breaks the same invariant, with fewer classes of faults,
-/// fewer founders and fewer steps. Each reduction changes all later events, so every smaller world
-/// is also tried with some other courses of events.
+/// Searches for a smaller scenario (fewer fault types, initial voters and steps) that violates the
+/// same invariant. Each reduction changes all later events, so every candidate is tried with
+/// several event schedules.
 final class Shrinker {
   private static final int NO_TRACE = 0;
   private static final int VARIATIONS = 400;

@@ -34,7 +34,7 @@ class ShrinkerTest {
   @Test
   void failureInTheCalm_keepsTheChaosThatLedToIt() {
     Scenario kept = LARGE.withSteps(50);
-    Outcome failed = outcome(kept, 90, Optional.of("raft-I24")); // includes the events of the calm
+    Outcome failed = outcome(kept, 90, Optional.of("raft-I24")); // includes the liveness phase
 
     Scenario smallest =
         new Shrinker(scenario -> outcome(scenario, 90, Optional.empty()), _ -> {}).shrink(failed);

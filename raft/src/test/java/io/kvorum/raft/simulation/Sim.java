@@ -52,7 +52,7 @@ final class Sim {
     return outcome.failure().isEmpty();
   }
 
-  /// Runs new seeds, and reports their failures and the situations that they have reached.
+  /// Runs new seeds and reports failures and coverage.
   private boolean many() throws IOException {
     long startNanos = System.nanoTime();
     long startCpuNanos = cpuNanos();

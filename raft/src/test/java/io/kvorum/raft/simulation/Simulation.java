@@ -9,10 +9,10 @@ import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.random.RandomGenerator;
 
-/// Runs one scenario: first a phase with faults, then the calm, in which the group has to settle.
+/// Runs one scenario: a fault phase, then a liveness phase in which the group must converge.
 ///
-/// Every event is one step of one member, or a change of the world around the members. The
-/// witnesses check the invariants after each.
+/// Each event is a step of one member or a change in the environment. Invariants are checked after
+/// every event.
 final class Simulation {
   private final Scenario scenario;
   private final World world;
@@ -112,7 +112,7 @@ final class Simulation {
     }
   }
 
-  /// A paused member gets its events when it continues.
+  /// Defers the events of a paused member until it resumes.
   private boolean waits(Host host, Event event) {
     long left = host.pausedUntilMicros - world.nowMicros();
     if (left <= 0) {

@@ -15,18 +15,18 @@ class SimulationIT {
   private static final long BASE = Long.getLong("kvorum.seed", 1);
   private static final long STEPS = 20_000;
 
-  /// After this many events, every situation has occurred, on all seeds tried.
+  /// Enough events to hit every coverage point, for all seeds tried so far.
   private static final long ENOUGH_EVENTS = 20_000_000;
 
-  /// Seeds that once found a bug, with a description of it.
+  /// Seeds that have exposed bugs.
   private static final List<Long> REGRESSIONS =
       List.of(
-          0xb057a060c51b067eL, // a write torn over a clean close was reported as damage
+          0xb057a060c51b067eL, // a torn write over a clean close was reported as corruption
           0xaf6e66efdecb014eL, // the same in a full segment
-          0xe20f8cec8a9f6bf3L, // a process survived the crash of its files until the calm
-          0x66ecc0dd90581c21L, // the calm did not know of a change in a write that was in progress
+          0xe20f8cec8a9f6bf3L, // a process survived a file crash until the liveness phase
+          0x66ecc0dd90581c21L, // the liveness phase missed a change in an in-flight write
           0xfd1e93d2fd2ee0a0L, // the same, while the change was still in a core
-          0xc005835b78f44607L, // a transfer that was requested before the calm happened in the calm
+          0xc005835b78f44607L, // a transfer requested earlier completed during the liveness phase
           0x37836006f854107bL, // a core was blamed for a change that it had replaced
           0xeb99a7122d56beddL); // a commit in a message of an earlier term was ignored
 

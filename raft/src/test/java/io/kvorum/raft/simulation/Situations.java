@@ -20,7 +20,7 @@ import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 
-/// Recognises from outside which of the [Sometimes] situations a step was.
+/// Detects which [Sometimes] coverage points a step has hit, from externally visible behavior.
 final class Situations {
   private final World world;
   private final Map<Long, Configuration> lastConfigurations = new HashMap<>();
@@ -29,7 +29,7 @@ final class Situations {
   private final Set<Round> lostRounds = new HashSet<>();
   private boolean isReadConfirmed;
 
-  /// A transfer that a leader was asked for, and whose end was not seen yet.
+  /// A requested leadership transfer that has not finished yet.
   private static final class Transfer {
     final MemberId target;
     final long term;
@@ -41,7 +41,7 @@ final class Situations {
     }
   }
 
-  /// One question of a leader to one member, whether it still leads.
+  /// A leadership confirmation request from a leader to one member.
   private record Round(MemberId leader, MemberId asked, long term, long number) {}
 
   Situations(World world) {
@@ -218,7 +218,7 @@ final class Situations {
     }
   }
 
-  /// A majority holds an entry of an earlier term, and yet it is not committed (Raft figure 8).
+  /// A majority has an entry from an earlier term that is not yet committed (Raft figure 8).
   private void uncommittedBefore(MemberProcess process, long index) {
     if (process.issued.covers(index)
         && isHeldByQuorum(process, new EntryId(process.issued.termAt(index), index))) {
@@ -255,7 +255,7 @@ final class Situations {
     isReadConfirmed = true;
   }
 
-  /// Follows a transfer from the request until the leader gives it up.
+  /// Tracks a transfer from the request until the leader abandons it.
   private void transferring(MemberProcess process, Input input) {
     long id = process.id().value();
     RoleChange role = process.core.roleNow();

@@ -9,9 +9,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.random.RandomGenerator;
 
-/// The snapshots that are being sent, each on its own stream. At random, streams are slow,
-/// interrupted or damaged. The receiver checks the files and makes them durable before its core is
-/// told (raft-S3, raft-S4).
+/// The in-flight snapshot streams, which are randomly slowed, interrupted or corrupted. The
+/// receiver verifies and syncs the files before notifying its core (raft-S3, raft-S4).
 final class SnapshotStreams {
   private record Checkpoint(MemberProcess owner, Snapshot snapshot) {}
 

@@ -1,7 +1,7 @@
 package io.kvorum.raft.simulation;
 
-/// Situations that must occur in a run of many seeds. If the simulation never reaches one, it
-/// proves nothing about it (spec/raft.md §4.3).
+/// Situations that a multi-seed run must reach. The simulation proves nothing about one that it
+/// never reaches (spec/raft.md §4.3).
 enum Sometimes {
   ELECTION_WON,
   ELECTION_LOST,

@@ -9,10 +9,9 @@ import java.time.ZoneOffset;
 import java.util.Locale;
 import java.util.stream.Collectors;
 
-/// The totals of a campaign, for a reader and for the ledger.
+/// Campaign totals for the console summary and the ledger.
 ///
-/// @param cpuSeconds CPU time of the one thread on which it ran; less than `seconds` if the machine
-///   was shared
+/// @param cpuSeconds CPU time of the simulation thread; less than `seconds` on a shared machine
 record Totals(Campaign campaign, double seconds, double cpuSeconds) {
   private static final String HEAD =
       """

@@ -2,7 +2,7 @@ package io.kvorum.raft.simulation;
 
 import java.util.Locale;
 
-/// An invariant of spec/raft.md §2 does not hold.
+/// Thrown when an invariant of spec/raft.md §2 is violated.
 final class Violation extends RuntimeException {
   private final String invariant;
 
@@ -16,7 +16,7 @@ final class Violation extends RuntimeException {
   }
 
   /// Fails with `invariant` unless `condition` holds; the arguments are formatted only then.
-  @SuppressWarnings("AnnotateFormatMethod") // the annotation would be one dependency more
+  @SuppressWarnings("AnnotateFormatMethod") // the annotation would add a dependency
   static void unless(boolean condition, String invariant, String format, Object... arguments) {
     if (!condition) {
       throw new Violation(invariant, String.format(Locale.ROOT, format, arguments));

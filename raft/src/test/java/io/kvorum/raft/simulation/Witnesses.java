@@ -10,7 +10,7 @@ import io.kvorum.raft.RoleKind;
 import io.kvorum.raft.StartState;
 import io.kvorum.raft.log.RecoveredLog;
 
-/// All witnesses, and what each of them is told.
+/// Dispatches simulation events to all invariant checkers.
 final class Witnesses {
   private final World world;
   private final Judgement judgement;
@@ -77,7 +77,7 @@ final class Witnesses {
     situations.sent(process, envelope);
   }
 
-  /// A storage command is handed to storage.
+  /// A command was submitted to storage.
   void issued(MemberProcess process, Persist command) {
     situations.issued(process, command);
     logs.issued(process, command);

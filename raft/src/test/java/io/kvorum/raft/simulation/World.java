@@ -14,8 +14,8 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.random.RandomGenerator;
 
-/// The whole world of one seed: hosts, network, clients, time and witnesses. Each part has a random
-/// generator of its own, so that switching one off does not change the others.
+/// The simulated environment for one seed: hosts, network, clients, clock and checkers. Each
+/// component has its own random generator, so disabling one does not perturb the others.
 final class World {
   private final Profile profile;
   private final Agenda agenda = new Agenda();
@@ -64,7 +64,7 @@ final class World {
     return host;
   }
 
-  /// A new machine, whose member does not know the group yet.
+  /// Adds a host whose member has no configuration yet.
   Host addBlankHost() {
     return addHost(new SnapshotMarker(EntryId.NONE, Configuration.EMPTY));
   }
@@ -129,7 +129,7 @@ final class World {
     return process.host.isRunning(process);
   }
 
-  /// Whether the log of any member contains a change that nobody has applied yet.
+  /// Whether any member's log contains a change that no member has applied.
   boolean isChangeUnderWay() {
     long applied = 0;
     for (MemberProcess process : running()) {
@@ -146,8 +146,8 @@ final class World {
     return false;
   }
 
-  /// The configurations in force at all members of the newest configuration, that configuration,
-  /// and all that may follow it.
+  /// Returns the latest configuration, the active configurations of its members, and all that can
+  /// follow it.
   List<Configuration> possibleConfigurations() {
     Configuration newest = witnesses.memberships().newest();
     Set<Configuration> possible = new LinkedHashSet<>();
@@ -173,12 +173,12 @@ final class World {
     agenda.after(delayMicros, event);
   }
 
-  /// Whether the faults have ended.
+  /// Whether fault injection has stopped.
   boolean isCalm() {
     return isCalm;
   }
 
-  /// The highest term before the calm. Leaders of later terms were elected in the calm.
+  /// The highest term before the liveness phase. Leaders of later terms were elected during it.
   long lastTermBeforeCalm() {
     return lastTermBeforeCalm;
   }
@@ -194,7 +194,7 @@ final class World {
     network.becomeReliable();
   }
 
-  /// Whether a fault of a class that is switched on happens now, in one of `oneIn` cases.
+  /// Returns true with probability 1/`oneIn` if the fault type is enabled.
   boolean isFaulty(Fault fault, RandomGenerator random, int oneIn) {
     return profile.has(fault) && !isCalm && random.nextInt(oneIn) == 0;
   }
@@ -224,7 +224,7 @@ final class World {
     return exponential(timing, Profile.TICK_MICROS);
   }
 
-  /// The connection between two hosts broke, and the sender is told.
+  /// Notifies the sender that the connection between two hosts broke.
   void connectionBroke(MemberId from, MemberId to) {
     host(from).process().ifPresent(process -> process.core.step(new Input.PeerUnreachable(to)));
   }

@@ -22,7 +22,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.zip.CRC32C;
 import org.junit.jupiter.api.Test;
 
-/// The files of an incoming snapshot on a disk that forgets what was not synced (raft-S9).
+/// Tests incoming snapshot files on a disk that loses unsynced data (raft-S9).
 class IncomingFilesTest {
   private static final byte[] CONTENT = bytes(1500);
   private static final Begin BEGIN =

@@ -9,7 +9,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.UnaryOperator;
 
-/// Connections within the process that break after some messages, or change them.
+/// In-process connections that can break after some messages or alter them.
 final class MemoryConnections {
   private static final Optional<SnapshotMessage> END = Optional.empty();
 
@@ -23,7 +23,7 @@ final class MemoryConnections {
     breaksAfter = count;
   }
 
-  /// Changes each message of the sender from now on.
+  /// Transforms all subsequent messages from the sender.
   void change(UnaryOperator<SnapshotMessage> changing) {
     change = changing;
   }
@@ -33,7 +33,7 @@ final class MemoryConnections {
     return messages.get();
   }
 
-  /// Connects to the inbox, which serves on a thread of its own.
+  /// Connects to the handler, which runs on a dedicated thread.
   SnapshotConnection connect(SnapshotInbox inbox) {
     BlockingQueue<Optional<SnapshotMessage>> there = new ArrayBlockingQueue<>(1000);
     BlockingQueue<Optional<SnapshotMessage>> back = new ArrayBlockingQueue<>(1000);
@@ -71,7 +71,7 @@ final class MemoryConnections {
       put(Optional.of(isSender ? change.apply(kept(message)) : message));
     }
 
-    /// Copies a chunk, because the sender uses its buffer again.
+    /// Copies a chunk, because the sender reuses its buffer.
     private static SnapshotMessage kept(SnapshotMessage message) {
       return message instanceof Chunk(var file, var offset, var bytes, var checksum)
           ? new Chunk(file, offset, ByteString.copyFrom(bytes.asReadOnlyByteBuffer()), checksum)

@@ -25,7 +25,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 
-/// Member 1 sends what its state machine holds, member 2 receives. The network is the test's.
+/// Member 1 sends its state machine's state to member 2 over a network supplied by the test.
 public final class SnapshotFixture implements AutoCloseable {
   public static final MemberId SENDER = new MemberId(1);
   public static final MemberId RECEIVER = new MemberId(2);
@@ -48,10 +48,10 @@ public final class SnapshotFixture implements AutoCloseable {
   final OutgoingSnapshots outgoing;
   public final SnapshotSender sender;
 
-  /// What the receiver's core was told.
+  /// Offers delivered to the receiver's core.
   final BlockingQueue<Envelope> offered = new LinkedBlockingQueue<>();
 
-  /// What the sender's core was told.
+  /// Notifications delivered to the sender's core.
   final BlockingQueue<SnapshotMarker> ready = new LinkedBlockingQueue<>();
 
   final BlockingQueue<Delivery> ends = new LinkedBlockingQueue<>();
@@ -100,7 +100,7 @@ public final class SnapshotFixture implements AutoCloseable {
     final BlockingQueue<IOException> diskFailures = new LinkedBlockingQueue<>();
     volatile boolean isFailing;
 
-    /// The state after this entry.
+    /// Sets the state as of the given index.
     public void reach(long index, Map<String, byte[]> state) {
       files.clear();
       files.putAll(state);
@@ -152,7 +152,7 @@ public final class SnapshotFixture implements AutoCloseable {
     return new Envelope(SENDER, RECEIVER, TERM, new SnapshotOffer(marker));
   }
 
-  /// One round of what a core does: wants, offers, and hears of the end.
+  /// Acts as the core for one transfer: requests a snapshot, offers it and awaits the result.
   public Delivery deliver() throws InterruptedException {
     sender.wanted(new SnapshotWanted(RECEIVER, TERM, 1));
     sender.offer(offerOf(next(ready)));
@@ -165,7 +165,7 @@ public final class SnapshotFixture implements AutoCloseable {
     return next;
   }
 
-  /// The receiver has exactly the files of the sender, and its core knows.
+  /// Asserts that the receiver has exactly the sender's files and that its core was notified.
   public void assertDelivered() throws InterruptedException {
     SnapshotMarker marker = sending.marker;
     assertThat(next(offered)).isEqualTo(offerOf(marker));
@@ -194,7 +194,7 @@ public final class SnapshotFixture implements AutoCloseable {
     }
   }
 
-  /// Bytes that differ from place to place.
+  /// Returns bytes that vary by position.
   public static byte[] bytes(int count) {
     byte[] bytes = new byte[count];
     for (int i = 0; i < count; i++) {

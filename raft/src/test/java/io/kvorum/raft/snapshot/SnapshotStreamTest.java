@@ -39,8 +39,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/// Sender and receiver over connections that do what the test says (raft-S2, raft-S3, raft-S8,
-/// raft-S9).
+/// Tests sender and receiver over fault-injecting connections (raft-S2, raft-S3, raft-S8, raft-S9).
 class SnapshotStreamTest {
   /// Begin, 3 chunks and an end, an end, 1 chunk and an end.
   private static final int MESSAGES = 8;
@@ -70,7 +69,7 @@ class SnapshotStreamTest {
     members.assertDelivered();
     while (!members.outgoing(directory).isEmpty()
         || members.outgoing.pinnedIndex() != Long.MAX_VALUE) {
-      Thread.onSpinWait(); // what was sent is let go
+      Thread.onSpinWait(); // wait for the sent snapshot to be released
     }
   }
 

@@ -28,13 +28,14 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.LongSupplier;
 
-/// Applies committed entries to the store in batches. After each batch it publishes the results in
-/// the order on which readers rely: the store, the events for watchers, the [ClusterState], the
-/// applied index, the answers.
+/// Applies committed entries to the store in batches. After each batch, it publishes the results in
+/// the order that readers rely on: the store, watch events, the [ClusterState], the applied index,
+/// and finally the responses.
 ///
-/// Owned by the thread `apply`.
+/// Confined to the `apply` thread.
 public final class AppliedBatches {
-  /// A batch ends after this time, so that its responses do not wait for further slow commands.
+  /// Caps the duration of a batch, so that its responses are not delayed by subsequent slow
+  /// commands.
   private static final long MAX_BATCH_NANOS = 10_000_000;
 
   private final MvccStore store;
@@ -49,9 +50,9 @@ public final class AppliedBatches {
   private EntryId applied;
   private boolean isBatchOpen;
 
-  /// Continues after the last entry that the store has applied.
+  /// Resumes from the store's last applied entry.
   ///
-  /// @param tokens gets the tokens of users who log in
+  /// @param tokens receives the tokens issued by Authenticate commands
   AppliedBatches(
       MvccStore store,
       Proposals proposals,
@@ -73,32 +74,31 @@ public final class AppliedBatches {
 
   private record Configured(long index, Configuration configuration) {}
 
-  /// The last entry whose effect is in the store.
+  /// Returns the ID of the last applied entry.
   EntryId applied() {
     return applied;
   }
 
-  /// The leases as of the last applied entry. After [#install] this method returns another object.
+  /// Returns the leases as of the last applied entry. [#install] replaces the instance.
   public LeaseCommands leases() {
     return machine.leases();
   }
 
-  /// The index up to which readers see the effect of every entry. Any thread may call this method.
+  /// Returns the applied index visible to readers. Thread-safe.
   AppliedIndex appliedIndex() {
     return appliedIndex;
   }
 
-  /// The state after the last batch. Any thread may call this method.
+  /// Returns the state as of the last batch. Thread-safe.
   public ClusterState clusterState() {
     return published;
   }
 
-  /// Applies entries. It skips those that the store has already applied, which the log delivers
-  /// again after a restart.
+  /// Applies entries, skipping already applied ones that the log redelivers after a restart.
   ///
-  /// @param meanwhile called before each command and between its steps. Earlier commands of the
-  ///   batch may be unpublished at these points, but never one that has ended a lease: no client
-  ///   may learn that a lease is gone while its keys are still visible
+  /// @param meanwhile the yield hook, called before each command and between its steps. Earlier
+  ///   commands in the batch may still be unpublished at that point, but never one that revoked a
+  ///   lease: a client must not see a lease as gone while its keys are still visible
   void apply(List<Entry> entries, LongSupplier clock, Runnable meanwhile) {
     long compactedBefore = store.compactedRevision();
     ApplyBatch batch = store.newBatch(meanwhile);
@@ -128,7 +128,7 @@ public final class AppliedBatches {
     isBatchOpen = false;
     publish(commit(batch, clock), answered);
     if (store.compactedRevision() > compactedBefore) {
-      // A failure reaches the member through MvccStore.onFailure.
+      // Failures are reported through MvccStore.onFailure.
       store.compactPhysically(store.compactedRevision());
     }
   }
@@ -137,8 +137,8 @@ public final class AppliedBatches {
     return CommandTraits.of(command.getCommandCase()).effect() == CommandTraits.Effect.ENDED_LEASES;
   }
 
-  /// Commits a batch without commands, so that the store can write its own data. While another
-  /// batch is open this does nothing, because the commit of that batch has the same effect.
+  /// Commits an empty batch so that the store can write its internal data. Does nothing while
+  /// another batch is open, since committing that one has the same effect.
   void commitEmpty() {
     if (isBatchOpen) {
       return;
@@ -146,25 +146,24 @@ public final class AppliedBatches {
     publish(store.newBatch().commit(applied.index(), applied.term()), List.of());
   }
 
-  /// Continues with the state of a snapshot. It contains the effect of entries that this member
-  /// will never receive.
+  /// Installs a snapshot, which covers entries that this member will never receive.
   void install(SnapshotMarker snapshot) {
     listener.install(snapshot);
     Invariant.check(
         store.appliedIndex() == snapshot.id().index()
             && store.appliedTerm() == snapshot.id().term(),
-        "installed %s, and the store has applied %d",
+        "installed %s, but the store's applied index is %d",
         snapshot.id(),
         store.appliedIndex());
-    tokens.endAll(); // the entries that are missing may have ended any of them
+    tokens.endAll(); // the skipped entries may have invalidated any of them
     machine = new StateMachine(store, tokens);
     applied = snapshot.id();
     publish(List.of(), List.of());
     proposals.overtaken();
   }
 
-  /// Returns the command of an entry, or nothing for the empty entry with which a leader begins its
-  /// term.
+  /// Decodes an entry's command. Returns empty for the no-op entry that a leader appends at the
+  /// start of its term.
   private static Optional<LogCommand> commandOf(Entry entry) {
     if (entry.payload().isEmpty()) {
       return Optional.empty();
@@ -172,7 +171,7 @@ public final class AppliedBatches {
     LogCommand command = CommandCodec.decode(entry.payload());
     Invariant.check(
         command.hasMemberChange() == (entry.kind() == EntryKind.CONFIGURATION),
-        "entry %s of the kind %s says %s",
+        "entry %s of kind %s contains %s",
         entry.id(),
         entry.kind(),
         command.getCommandCase());

@@ -22,17 +22,16 @@ import java.util.Queue;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
-/// The thread `apply`. In each round it takes everything from its inbox, applies the entries in
-/// batches, runs the tasks, and checks which leases are due. Whenever applying has taken a whole
-/// time slice, it also runs tasks and checks leases at the next pause: between two commands, or
-/// between two steps of one command (decision 19).
+/// Runs the `apply` thread. Each iteration drains the inbox, applies the entries in batches, runs
+/// the queued tasks, and checks lease deadlines. When applying has used up a time slice, the thread
+/// also runs tasks and checks leases at the next yield point, between two commands or two steps of
+/// one command (decision 19).
 ///
-/// Other threads pass committed entries, the member's status and lease requests to this class, and
-/// read the published [ClusterState]. Any failure ends the thread and is reported to the
-/// [ApplyListener].
+/// Other threads submit committed entries, status changes and lease requests, and read the
+/// published [ClusterState]. Any failure stops the thread and is reported to the [ApplyListener].
 public final class Applier implements AutoCloseable {
-  /// How long the thread applies entries before it serves keep-alives again. A keep-alive needs up
-  /// to three turns.
+  /// How long the thread applies entries before yielding to keep-alives. A keep-alive needs up to
+  /// three yields.
   private static final long SLICE_NANOS = 250_000;
 
   private final ApplyListener listener;
@@ -46,13 +45,13 @@ public final class Applier implements AutoCloseable {
   private final LeaseKeeper leases;
   private final Thread thread = Thread.ofPlatform().name("apply").unstarted(this::run);
   private final Queue<LeaseTaskQueue.Task> tasks = new ArrayDeque<>();
-  private CommittedAhead ahead; // this and the following fields are owned by the thread
+  private CommittedAhead ahead; // this and the following fields are thread-confined
   private long sliceEndNanos;
   private long nextTickNanos;
 
-  /// Continues after the last entry that the store has applied. Nothing is applied before [#start].
+  /// Resumes from the store's last applied entry. Nothing is applied before [#start].
   ///
-  /// @param proposals receives the results of the commands that this member has proposed
+  /// @param proposals receives the results of commands proposed by this member
   public Applier(
       MvccStore store,
       Proposals proposals,
@@ -78,50 +77,47 @@ public final class Applier implements AutoCloseable {
     thread.start();
   }
 
-  /// Queues committed entries, in index order. The thread `raft` calls this method, even before
-  /// [#start]. It never blocks.
+  /// Enqueues committed entries, in index order. Called on the `raft` thread, possibly before
+  /// [#start]. Never blocks.
   public void committed(List<Entry> entries) {
     inbox.committed(entries, nanoClock.getAsLong());
   }
 
-  /// Queues a snapshot. It is installed after the entries that were queued before. The thread
-  /// `raft` calls this method. It never blocks.
+  /// Enqueues a snapshot, to be installed after the entries already queued. Called on the `raft`
+  /// thread. Never blocks.
   public void install(SnapshotMarker snapshot) {
     inbox.install(snapshot);
   }
 
-  /// Queues the member's newest status. The thread `raft` calls this method. It never blocks.
+  /// Enqueues a Raft status change. Called on the `raft` thread. Never blocks.
   public void statusChanged(RaftStatus status) {
     inbox.put(nowNanos -> leases.statusChanged(status, batches.applied().term(), nowNanos));
   }
 
-  /// Returns the object that answers lease requests from the state of this member. Any thread may
-  /// call this method.
+  /// Returns a lessor backed by this member's local state. Thread-safe.
   ///
-  /// @param status returns the status that the member's Raft node has published last
+  /// @param status supplies the Raft node's latest published status
   public LocalLessor lessor(Supplier<RaftStatus> status, LinearizableReads.Gate reads) {
     return new LocalLessor(leases, inbox, status, reads);
   }
 
-  /// The tokens that were issued through the log. Any thread may call this method.
+  /// Returns the tokens issued through the log. Thread-safe.
   public SimpleTokens tokens() {
     return tokens;
   }
 
-  /// The index up to which readers of this member see the effect of every entry. Any thread may
-  /// call this method.
+  /// Returns the applied index visible to this member's readers. Thread-safe.
   public AppliedIndex appliedIndex() {
     return batches.appliedIndex();
   }
 
-  /// The alarms, members and cluster version after the last applied batch. Any thread may call this
-  /// method.
+  /// Returns the alarms, membership and cluster version as of the last applied batch. Thread-safe.
   public ClusterState clusterState() {
     return batches.clusterState();
   }
 
-  /// Applies the entries that are queued, fails the lease requests that wait, and ends the thread.
-  /// The Raft node must be closed before this call, and the store after it.
+  /// Applies the queued entries, fails pending lease requests, and stops the thread. Close the Raft
+  /// node before this call and the store after it.
   @Override
   public void close() {
     inbox.close();
@@ -159,8 +155,8 @@ public final class Applier implements AutoCloseable {
     }
   }
 
-  /// Applies the entries in batches of limited size. The size of the batches affects neither the
-  /// state nor the answers.
+  /// Applies the entries in bounded batches. Batch size affects neither the state nor the
+  /// responses.
   private void applyAll(Work work) {
     List<Entry> entries = work.entries();
     backlog.begun(work.arrivedNanos());
@@ -181,9 +177,9 @@ public final class Applier implements AutoCloseable {
     backlog.idle();
   }
 
-  /// Serves the requests that need not wait for the unpublished entries, if the time slice is over.
+  /// If the time slice has expired, serves the requests that do not depend on unpublished entries.
   ///
-  /// @param taken the entries of this round
+  /// @param taken the entries dequeued in this iteration
   private void pause(List<Entry> taken) {
     long pausedNanos = leaseClock();
     if (pausedNanos < sliceEndNanos) {
@@ -202,7 +198,7 @@ public final class Applier implements AutoCloseable {
     leases.servesWithin(ahead);
     tasks.addAll(inbox.takeTasks());
     serveLeases();
-    // Applying gets at least half of the time, so a flood of tasks cannot starve it in turn.
+    // Applying gets at least half of the time, so that a flood of tasks cannot starve it.
     long resumedNanos = leaseClock();
     sliceEndNanos = resumedNanos + Math.max(SLICE_NANOS, resumedNanos - pausedNanos);
   }
@@ -215,7 +211,7 @@ public final class Applier implements AutoCloseable {
         || appliedIndex().hasWaitingReads();
   }
 
-  /// Runs the tasks that have arrived, and checks which leases are due.
+  /// Runs the queued tasks and checks lease deadlines.
   private void serveLeases() {
     long nowNanos = leaseClock();
     ahead.advanceTo(appliedIndex().get());
@@ -238,7 +234,7 @@ public final class Applier implements AutoCloseable {
     listener.applied(batches.applied().index());
   }
 
-  /// The clock for leases. It starts at 0 when the member starts, so it is never negative.
+  /// Returns the lease clock, which starts at 0 at member startup and so is never negative.
   private long leaseClock() {
     return nanoClock.getAsLong() - startNanos;
   }

@@ -12,12 +12,12 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 
-/// The queue of the thread `apply`: committed entries, a snapshot, and tasks. The thread takes
-/// everything at once.
+/// The `apply` thread's work queue: committed entries, a snapshot, and tasks. The thread drains it
+/// in a single operation.
 ///
-/// The queue is bounded. Raft limits the size of entries that are not applied yet, and
-/// `maxRequests` limits the requests of clients. The member itself adds a task only for work that
-/// it has started. The lock is held only while the lists change.
+/// The queue is bounded: Raft limits the size of unapplied entries, `maxRequests` limits client
+/// requests, and internal tasks are only added for work that the member has already started. The
+/// lock is held only to update the lists.
 public final class ApplyInbox implements LeaseTaskQueue, Executor {
   private final int maxRequests;
   private final ApplyBacklog backlog;
@@ -47,11 +47,11 @@ public final class ApplyInbox implements LeaseTaskQueue, Executor {
     this.backlog = backlog;
   }
 
-  /// Everything that was queued.
+  /// The drained contents of the queue.
   ///
-  /// @param arrivedNanos when the first of the entries arrived
-  /// @param snapshot has to be installed after the entries
-  /// @param closed whether the thread has to end after this work
+  /// @param arrivedNanos when the first entry arrived
+  /// @param snapshot must be installed after the entries
+  /// @param closed whether the thread must exit after this work
   record Work(
       List<Entry> entries,
       long arrivedNanos,
@@ -77,8 +77,8 @@ public final class ApplyInbox implements LeaseTaskQueue, Executor {
     }
   }
 
-  /// Adds a snapshot. It replaces an earlier one that still waits. Raft delivers no entries until
-  /// the snapshot is installed.
+  /// Enqueues a snapshot, replacing any pending one. Raft delivers no entries until the snapshot is
+  /// installed.
   void install(SnapshotMarker newest) {
     lock.lock();
     try {
@@ -108,7 +108,7 @@ public final class ApplyInbox implements LeaseTaskQueue, Executor {
     }
   }
 
-  /// Adds a task of the member itself. The task never runs if the thread has ended.
+  /// Enqueues an internal task. It never runs if the thread has exited.
   void put(Task task) {
     lock.lock();
     try {
@@ -124,8 +124,7 @@ public final class ApplyInbox implements LeaseTaskQueue, Executor {
     put(nowNanos -> task.run());
   }
 
-  /// Takes everything that is queued. If nothing is, it waits for at most `waitNanos`. Only the
-  /// thread `apply` calls this method.
+  /// Drains the queue, waiting up to `waitNanos` if it is empty. Called only by the `apply` thread.
   Work take(long waitNanos) throws InterruptedException {
     lock.lock();
     try {
@@ -168,8 +167,8 @@ public final class ApplyInbox implements LeaseTaskQueue, Executor {
     }
   }
 
-  /// Takes only the tasks, without waiting. Entries and a snapshot stay in the queue. Only the
-  /// thread `apply` calls this method.
+  /// Drains the tasks without blocking, leaving entries and any snapshot queued. Called only by the
+  /// `apply` thread.
   public List<Task> takeTasks() {
     lock.lock();
     try {
@@ -189,7 +188,7 @@ public final class ApplyInbox implements LeaseTaskQueue, Executor {
     return entries.isEmpty() && snapshot.isEmpty() && tasks.isEmpty();
   }
 
-  /// Tells the thread to end after it has taken everything that is queued.
+  /// Signals the thread to exit once it has drained the queue.
   public void close() {
     lock.lock();
     try {

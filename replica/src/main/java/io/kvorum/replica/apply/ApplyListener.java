@@ -6,31 +6,31 @@ import io.kvorum.raft.membership.Configuration;
 import io.kvorum.replica.state.ClusterState;
 import java.util.List;
 
-/// Receives what the thread `apply` reports to the rest of the member. The thread calls these
-/// methods itself, so none of them may block, except [#install].
+/// Receives events from the `apply` thread. The methods run on that thread and must not block,
+/// except for [#install].
 ///
-/// After each batch it calls [#changed], [#configured], [#membershipChanged] and [#applied], in
-/// this order. Clients receive their answers after [#membershipChanged].
+/// After each batch, the order of calls is [#changed], [#configured], [#membershipChanged],
+/// [#applied]. Responses are sent to clients after [#membershipChanged].
 public interface ApplyListener {
-  /// The store contains another batch. `changes` are its changes in revision order, and `head` is
-  /// the newest revision.
+  /// Called after a batch is committed to the store. `changes` are in revision order, and `head` is
+  /// the current revision.
   void changed(List<ChangeSet> changes, long head, long compacted);
 
-  /// The configuration entry at `index` was applied or refused, and `configuration` is now in
-  /// force. This method is called before [#applied] reports that index (raft-M2).
+  /// Called when the configuration entry at `index` has been applied or rejected, with the
+  /// `configuration` now in effect. Precedes the [#applied] call for that index (raft-M2).
   void configured(long index, Configuration configuration);
 
-  /// The members of the cluster or their attributes have changed.
+  /// Called when the cluster's members or their attributes have changed.
   void membershipChanged(ClusterState state);
 
-  /// All entries up to `index` are applied.
+  /// Called when all entries up to `index` have been applied.
   void applied(long index);
 
-  /// Replaces the content of the store with a received snapshot. Returns when the store durably
-  /// contains the state at the snapshot's index.
+  /// Replaces the store's contents with a received snapshot. Returns once the state at the
+  /// snapshot's index is durable.
   void install(SnapshotMarker snapshot);
 
-  /// The thread has failed and applies no more entries. The state of the member may be wrong, so
-  /// the member must halt. This method is called at most once.
+  /// Called at most once, when the thread has failed and stopped applying entries. The member's
+  /// state may be inconsistent, so it must halt.
   void failed(Throwable cause);
 }

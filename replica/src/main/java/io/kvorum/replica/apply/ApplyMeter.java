@@ -3,10 +3,9 @@ package io.kvorum.replica.apply;
 import io.kvorum.replica.command.ApplyResult;
 import io.kvorum.replica.proto.command.LogCommand;
 
-/// Measures the work of the thread `apply`. The thread calls these methods itself, so they must not
-/// block.
+/// Records metrics for the `apply` thread. The methods run on that thread and must not block.
 public interface ApplyMeter {
-  /// Measures nothing.
+  /// A no-op implementation.
   ApplyMeter NONE =
       new ApplyMeter() {
         @Override
@@ -16,9 +15,9 @@ public interface ApplyMeter {
         public void committed(long nanos) {}
       };
 
-  /// The thread has executed a command in `nanos`.
+  /// Records that a command took `nanos` to execute.
   void executed(LogCommand command, ApplyResult result, long nanos);
 
-  /// The thread has committed a batch to the store in `nanos`.
+  /// Records that a batch took `nanos` to commit to the store.
   void committed(long nanos);
 }

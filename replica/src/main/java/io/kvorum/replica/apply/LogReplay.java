@@ -10,18 +10,18 @@ import io.kvorum.replica.command.Execution.Audience;
 import java.time.Duration;
 import java.util.List;
 
-/// Applies log entries to a store that no member is serving. Used by one thread.
+/// Applies log entries to an offline store. Not thread-safe.
 public final class LogReplay {
   private final MvccStore store;
   private final StateMachine machine;
 
   public LogReplay(MvccStore store) {
     this.store = store;
-    // Tokens and lease deadlines are not part of the store, so time can stand still.
+    // Tokens and lease deadlines are not persisted, so a fixed clock is sufficient.
     this.machine = new StateMachine(store, new SimpleTokens(Duration.ofMinutes(1), () -> 0));
   }
 
-  /// Applies entries, of which the first must follow the store's applied index.
+  /// Applies entries. The first one must immediately follow the store's applied index.
   public void apply(List<Entry> entries) {
     for (Entry entry : entries) {
       ApplyBatch batch = store.newBatch();

@@ -17,14 +17,15 @@ import io.kvorum.replica.proto.command.LogCommand;
 import io.kvorum.replica.state.ClusterState;
 import java.util.Optional;
 
-/// Executes commands. The same log leads to the same state and the same answers on every member.
+/// Executes commands deterministically: the same log produces the same state and responses on every
+/// member.
 ///
-/// Every command was checked before it was proposed. It may still be refused here, and then every
-/// member refuses it for the same reason. It never fails in any other way. An unknown command was
-/// written by a newer program. If the member skipped it, its state would diverge from that of the
-/// others, so the member stops.
+/// Commands are validated before they are proposed. One can still be rejected here, in which case
+/// every member rejects it for the same reason; it cannot fail in any other way. An unknown command
+/// was written by a newer version. Skipping it would make the replicas diverge, so the member stops
+/// instead.
 ///
-/// Owned by the thread `apply`.
+/// Confined to the `apply` thread.
 final class StateMachine {
   private final KvCommands keys;
   private final TxnCommand transactions;
@@ -33,9 +34,9 @@ final class StateMachine {
   private final MembershipCommands members;
   private final AuthCommands auth;
 
-  /// Starts with the state that the store holds.
+  /// Loads the state from the store.
   ///
-  /// @param tokens gets the tokens of users who log in
+  /// @param tokens receives the tokens issued by Authenticate commands
   StateMachine(MvccStore store, SimpleTokens tokens) {
     ClusterState state = ClusterState.stored(store::meta);
     this.leases = new LeaseCommands(store);
@@ -50,7 +51,7 @@ final class StateMachine {
     return leases;
   }
 
-  /// The current replicated state other than keys and leases.
+  /// Returns the current replicated state other than keys and leases.
   ClusterState clusterState() {
     return new ClusterState(alarms.alarms(), members.membership(), members.version());
   }
@@ -81,7 +82,7 @@ final class StateMachine {
       case LOGIN -> auth.execute(command.getLogin(), execution);
       case COMMAND_NOT_SET ->
           throw new ProgramOutdated(
-              "entry " + execution.entry() + " holds a command this program does not know");
+              "entry " + execution.entry() + " contains a command that this build does not know");
     };
   }
 }

@@ -35,26 +35,26 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
 
-/// Judges commands by their requesters before they change anything, and executes changes of users,
-/// roles and permissions (spec/api.md §3.7).
+/// Authorizes commands before they take effect, and applies changes to users, roles and permissions
+/// (spec/api.md §3.7).
 ///
-/// Owned by the thread `apply`.
+/// Confined to the `apply` thread.
 public final class AuthCommands {
   private final SimpleTokens tokens;
   private final LeaseWriters leaseWriters = new LeaseWriters();
-  private AuthState state; // as of the last command, so it may be newer than what readers see
+  private AuthState state; // as of the last command; may be ahead of what readers see
 
   public AuthCommands(AuthState state, SimpleTokens tokens) {
     this.state = state;
     this.tokens = tokens;
   }
 
-  /// Whether commands need permission.
+  /// Returns whether auth is enabled.
   boolean isEnabled() {
     return state.isEnabled();
   }
 
-  /// Returns why the requester of a command may not request it, or nothing if he may.
+  /// Returns a rejection if the command's principal is not authorized to run it.
   public Optional<Rejection> forbids(LogCommand command, ApplyBatch batch) {
     if (!state.isEnabled()) {
       return Optional.empty();
@@ -69,8 +69,8 @@ public final class AuthCommands {
     return refusal.map(Rejection.Auth::new);
   }
 
-  /// Judges a command that uses keys. It only asks about leases to attach further keys to them, and
-  /// [LeaseWriters] knows most of the answers.
+  /// Authorizes a key-value command. Leases are only consulted when attaching keys to them, and
+  /// [LeaseWriters] caches most of those checks.
   private Optional<AuthRefusal> refusal(
       Requester requester, RequiredAccess.Keys access, LeasedKeys leased) {
     String user = requester instanceof Requester.User(var name, var authRevision) ? name : "";
@@ -90,8 +90,8 @@ public final class AuthCommands {
     return refusal;
   }
 
-  /// Creates the token of a user who has logged in. The response has only the part of the token
-  /// that the log knows; the proposer adds the secret.
+  /// Issues a token to an authenticated user. The response contains only the replicated portion of
+  /// the token; the proposer adds the secret.
   public ApplyResult execute(Login login, Execution execution) {
     Optional<AuthRefusal> refusal = refusal(login);
     if (refusal.isPresent()) {
@@ -130,7 +130,7 @@ public final class AuthCommands {
           case ROLE_REVOKE_PERMISSION -> revokePermission(change.getRoleRevokePermission(), batch);
           case CHANGE_NOT_SET ->
               throw new ProgramOutdated(
-                  "entry " + execution.entry() + " changes users or roles in an unknown way");
+                  "entry " + execution.entry() + " contains an unknown auth change");
         };
     return refusal.isPresent()
         ? new ApplyResult.Rejected(new Rejection.Auth(refusal.get()))
@@ -177,8 +177,8 @@ public final class AuthCommands {
     return changed(nextRevision(), batch);
   }
 
-  /// Decodes the hash of a password, which the proposer has written. Anything else would become a
-  /// hash that no password has.
+  /// Decodes the password hash encoded by the proposer. Invalid input yields a hash that matches no
+  /// password.
   private static ByteString hashIn(String base64) {
     try {
       return ByteString.copyFrom(Base64.getDecoder().decode(base64));
@@ -306,8 +306,8 @@ public final class AuthCommands {
     return changed(nextRevision(), batch);
   }
 
-  /// Returns a role with another permission. It replaces one for the same range, and is otherwise
-  /// put behind those with the same key or a smaller one.
+  /// Returns a copy of the role with the permission added. It replaces an existing permission for
+  /// the same range, or is otherwise inserted after those with an equal or smaller key.
   private static Role with(Permission granted, Role role) {
     List<Permission> all = new ArrayList<>(role.getKeyPermissionList());
     int at = 0;
@@ -356,7 +356,7 @@ public final class AuthCommands {
     return state.status().toBuilder().setRevision(state.revision() + 1).build();
   }
 
-  /// Ends a change. Readers get the new state together with the keys of this batch.
+  /// Completes a change. Readers see the new state atomically with this batch's keys.
   private Optional<AuthRefusal> changed(AuthStatus status, ApplyBatch batch) {
     state = state.with(status);
     batch.putAuth(AuthState.keyOfStatus(), status.toByteString());

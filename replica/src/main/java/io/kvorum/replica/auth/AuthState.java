@@ -22,21 +22,20 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 
-/// The users, roles and permissions of one state of the store, and whether they are in force.
-/// Immutable.
+/// An immutable snapshot of the users, roles and permissions, and of whether auth is enabled.
 ///
-/// [#refusal] is the only function that decides whether a request is allowed. For that, the
-/// permissions of all roles of a user are merged beforehand.
+/// [#refusal] is the single place where requests are authorized. It uses each user's permissions,
+/// merged in advance across roles.
 ///
-/// The records in the store (spec/mvcc.md §2):
+/// Storage layout (spec/mvcc.md §2):
 ///
 /// ```
-/// s          AuthStatus; missing in a new cluster
+/// s          AuthStatus; absent in a new cluster
 /// u ‖ name   authpb.User
 /// r ‖ name   authpb.Role
 /// ```
 public final class AuthState {
-  /// The name of the user and of the role that may do everything.
+  /// The name of the superuser and of its role.
   public static final String ROOT = "root";
 
   private static final int FORMAT = 1;
@@ -46,7 +45,8 @@ public final class AuthState {
   private static final ByteString USERS = ByteString.copyFromUtf8("u");
   private static final ByteString ROLES = ByteString.copyFromUtf8("r");
 
-  /// The order of names by their bytes in UTF-8. Java's own order differs for rare characters.
+  /// Orders names by their UTF-8 bytes. Java's natural string order differs for some rare
+  /// characters.
   public static final Comparator<String> BY_NAME =
       (a, b) -> {
         int at = 0;
@@ -62,7 +62,7 @@ public final class AuthState {
   private final NavigableMap<String, Account> accounts;
   private final NavigableMap<String, Role> roles;
 
-  /// A user with the merged permissions of his roles.
+  /// A user with the merged permissions of all granted roles.
   private record Account(User user, boolean isRoot, KeySpans readable, KeySpans writable) {
     boolean has(Right right, ByteString key) {
       return (right == Right.READ ? readable : writable).contains(key);
@@ -72,10 +72,10 @@ public final class AuthState {
   private static final Account WITHOUT_RIGHTS =
       new Account(User.getDefaultInstance(), false, new KeySpans(), new KeySpans());
 
-  /// Examines keys in the state to which a request applies.
+  /// Provides access to lease keys in the state that a request applies to.
   @FunctionalInterface
   public interface LeasedKeys {
-    /// Whether `condition` holds for all keys that are attached to a lease.
+    /// Returns whether `condition` holds for every key attached to the lease.
     boolean all(LeaseId lease, Predicate<ByteString> condition);
   }
 
@@ -86,7 +86,7 @@ public final class AuthState {
     this.roles = roles;
   }
 
-  /// Decodes the records that a store holds. All readers of the store use this function
+  /// Decodes the store's auth records. All store readers use this function
   /// ([io.kvorum.mvcc.ReadTxn#auth]).
   public static AuthState of(NavigableMap<ByteString, ByteString> records) {
     ByteString stored = records.get(STATUS);
@@ -116,7 +116,7 @@ public final class AuthState {
     try {
       return parser.parseFrom(bytes);
     } catch (InvalidProtocolBufferException e) {
-      throw new InvariantViolation("a stored user or role is damaged", e);
+      throw new InvariantViolation("a stored user or role is corrupt", e);
     }
   }
 
@@ -140,12 +140,12 @@ public final class AuthState {
     return new Account(user, user.getRolesList().contains(ROOT), readable, writable);
   }
 
-  /// Whether requests need permission at all.
+  /// Returns whether auth is enabled.
   public boolean isEnabled() {
     return status.getEnabled();
   }
 
-  /// A number that grows with every change of users and roles.
+  /// Returns the auth revision, which increases with every change to users or roles.
   public long revision() {
     return status.getRevision();
   }
@@ -158,17 +158,17 @@ public final class AuthState {
     return Optional.ofNullable(roles.get(name));
   }
 
-  /// All users, ordered by name.
+  /// Returns all users, sorted by name.
   public List<User> users() {
     return accounts.values().stream().map(Account::user).toList();
   }
 
-  /// All roles, ordered by name.
+  /// Returns all roles, sorted by name.
   public List<Role> roles() {
     return List.copyOf(roles.values());
   }
 
-  /// Returns why a request is not allowed, or nothing if it is.
+  /// Authorizes a request. Returns the reason if it is denied, or empty if it is allowed.
   public Optional<AuthRefusal> refusal(
       Requester requester, RequiredAccess access, LeasedKeys leased) {
     if (!isEnabled() || requester instanceof Requester.ProposingMember) {
@@ -194,7 +194,7 @@ public final class AuthState {
     };
   }
 
-  /// The name of a requester. Nobody has none, and neither have some certificates.
+  /// Returns the principal's name, which is empty for anonymous clients and for some certificates.
   private static String nameOf(Requester requester) {
     return requester instanceof Requester.User(var name, var authRevision) ? name : "";
   }
@@ -225,13 +225,13 @@ public final class AuthState {
         : Optional.of(AuthRefusal.PERMISSION_DENIED);
   }
 
-  /// Returns the rights of a user. If no user has the name, it comes from a certificate, or from
-  /// the token of a deleted user.
+  /// Returns a user's permissions. An unknown name comes from a certificate or from a deleted
+  /// user's token.
   private Account accountOf(String name) {
     return accounts.getOrDefault(name, WITHOUT_RIGHTS);
   }
 
-  /// As in etcd, the revision only matters if there are keys, and never for root.
+  /// As in etcd, the auth revision is only checked if the leases have keys, and never for root.
   private Optional<AuthRefusal> unlessAllowed(
       Requester requester, Right right, List<LeaseId> leases, LeasedKeys leased) {
     if (!(requester instanceof Requester.User(var name, var authRevision))) {
@@ -248,7 +248,7 @@ public final class AuthState {
   }
 
   private static boolean allowsAll(Account account, List<KeyUse> uses, LeasedKeys leased) {
-    for (KeyUse use : uses) { // a loop, because this runs for every write
+    for (KeyUse use : uses) { // hot path: avoid streams
       if (!allows(account, use, leased)) {
         return false;
       }
@@ -265,23 +265,23 @@ public final class AuthState {
     };
   }
 
-  /// Whether a user may write a key, because of his roles.
+  /// Returns whether a user's roles permit writing a key.
   public boolean mayWrite(String user, ByteString key) {
     Account account = accountOf(user);
     return account.isRoot() || account.has(Right.WRITE, key);
   }
 
-  /// The key of a user's record.
+  /// Returns the storage key of a user.
   public static ByteString keyOfUser(String name) {
     return USERS.concat(ByteString.copyFromUtf8(name));
   }
 
-  /// The key of a role's record.
+  /// Returns the storage key of a role.
   public static ByteString keyOfRole(String name) {
     return ROLES.concat(ByteString.copyFromUtf8(name));
   }
 
-  /// The key of the record [#status()].
+  /// Returns the storage key of [#status()].
   public static ByteString keyOfStatus() {
     return STATUS;
   }
@@ -290,12 +290,12 @@ public final class AuthState {
     return status;
   }
 
-  /// Returns this state with other switches.
+  /// Returns a copy with the given status.
   public AuthState with(AuthStatus changed) {
     return new AuthState(changed, accounts, roles);
   }
 
-  /// Returns this state with new or changed users.
+  /// Returns a copy with the given users added or replaced.
   public AuthState with(List<User> changed) {
     NavigableMap<String, Account> next = new TreeMap<>(accounts);
     changed.forEach(user -> next.put(user.getName().toStringUtf8(), account(user, roles)));
@@ -308,15 +308,14 @@ public final class AuthState {
     return new AuthState(status, next, roles);
   }
 
-  /// Returns this state with a new or a changed role. The permissions of the users who have it
-  /// change as well.
+  /// Returns a copy with the role added or replaced, and the permissions of its users updated.
   public AuthState with(Role changed) {
     NavigableMap<String, Role> next = new TreeMap<>(roles);
     next.put(changed.getName().toStringUtf8(), changed);
     return new AuthState(status, merged(changed.getName().toStringUtf8(), next), next);
   }
 
-  /// Returns this state without a role. The users who had it keep its name in their records.
+  /// Returns a copy without the role. Users that had it still list its name.
   public AuthState withoutRole(String name) {
     NavigableMap<String, Role> next = new TreeMap<>(roles);
     next.remove(name);

@@ -8,20 +8,20 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.BooleanSupplier;
 
-/// Remembers which users may write all keys of a lease. A user needs that right for each put that
-/// attaches another key to it. Without this class, a lease with a million keys would make each such
-/// put slow, for everybody who waits for the thread `apply`.
+/// Caches which users can write all keys of a lease. Every put that attaches a key to the lease
+/// requires that permission; without the cache, each such put to a lease with a million keys would
+/// stall the `apply` thread for all clients.
 ///
-/// It only saves work: the answers are the same without it. Owned by the thread `apply`.
+/// The cache never changes the outcome of a check. Confined to the `apply` thread.
 final class LeaseWriters {
-  /// Beyond this number, everything is forgotten and found out again.
+  /// The cache is cleared when it reaches this size.
   private static final int MAX_LEASES = 10_000;
 
   private final Map<LeaseId, NavigableSet<String>> known = new TreeMap<>();
 
-  /// Whether a user may write all keys of a lease.
+  /// Returns whether a user can write all keys of a lease.
   ///
-  /// @param scan finds it out from the keys
+  /// @param scan computes the result from the keys on a cache miss
   boolean contains(LeaseId lease, String user, BooleanSupplier scan) {
     NavigableSet<String> writers = known.get(lease);
     if (writers != null && writers.contains(user)) {
@@ -37,7 +37,7 @@ final class LeaseWriters {
     return true;
   }
 
-  /// Another key may be attached to a lease. Users who may not write it are forgotten.
+  /// Evicts the users who cannot write a key that may be about to be attached to the lease.
   void attaching(ByteString key, LeaseId lease, AuthState state) {
     NavigableSet<String> writers = known.get(lease);
     if (writers != null) {
@@ -45,7 +45,7 @@ final class LeaseWriters {
     }
   }
 
-  /// Users or roles have changed.
+  /// Clears the cache after a change to users or roles.
   void forgetAll() {
     known.clear();
   }

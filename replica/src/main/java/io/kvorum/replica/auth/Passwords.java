@@ -10,11 +10,11 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.springframework.security.crypto.bcrypt.BCrypt;
 
-/// Hashes and checks passwords with bcrypt. Each time takes tens of milliseconds of a processor, as
-/// it is meant to. So this runs on threads of its own, and skips the work if the caller has given
-/// up. Safe for any thread.
+/// Hashes and verifies passwords with bcrypt. Each operation takes tens of milliseconds of CPU time
+/// by design, so the work runs on a dedicated pool and is skipped if the call has been canceled.
+/// Thread-safe.
 public final class Passwords {
-  /// bcrypt ignores what comes after this many bytes.
+  /// bcrypt ignores input beyond this length.
   private static final int MAX_BYTES = 72;
 
   private static final int SALT_AND_HASH_LETTERS = 53;
@@ -22,11 +22,11 @@ public final class Passwords {
   private final Executor threads;
   private final int cost;
 
-  /// A hash that no known password has. To check a password against it takes as long as any check.
+  /// A hash that matches no known password but takes as long to verify as a real one.
   private final ByteString nobodys;
 
-  /// @param threads runs a task, and rejects it once the member stops
-  /// @param cost the logarithm of the number of rounds of a new hash
+  /// @param threads runs the tasks, and rejects them once the member is shutting down
+  /// @param cost the bcrypt cost (log rounds) for new hashes
   public Passwords(Executor threads, int cost) {
     this.threads = threads;
     this.cost = cost;
@@ -35,13 +35,12 @@ public final class Passwords {
             String.format(Locale.ROOT, "$2a$%02d$", cost) + ".".repeat(SALT_AND_HASH_LETTERS));
   }
 
-  /// Whether a password is too long to be hashed.
+  /// Returns whether a password is too long to hash.
   public static boolean isTooLong(String password) {
     return password.getBytes(StandardCharsets.UTF_8).length > MAX_BYTES;
   }
 
-  /// Returns the hash of a password. The future is cancelled if `isAbandoned` holds when its turn
-  /// comes.
+  /// Hashes a password. The future is canceled if `isAbandoned` returns true when the task starts.
   public CompletableFuture<ByteString> hash(String password, BooleanSupplier isAbandoned) {
     return run(
         isAbandoned,
@@ -50,9 +49,9 @@ public final class Passwords {
                 BCrypt.hashpw(password.getBytes(StandardCharsets.UTF_8), BCrypt.gensalt(cost))));
   }
 
-  /// Returns whether a password has this hash. An empty hash stands for a user who does not exist
-  /// or cannot log in: the answer is `false` then, but it takes the same time, so that nobody can
-  /// find out who exists. The future is cancelled as in [#hash].
+  /// Verifies a password against a hash. An empty hash denotes a user that does not exist or cannot
+  /// authenticate: the result is `false`, but takes the same time to compute, which prevents user
+  /// enumeration. The future is canceled as in [#hash].
   public CompletableFuture<Boolean> matches(
       String password, ByteString hash, BooleanSupplier isAbandoned) {
     return run(

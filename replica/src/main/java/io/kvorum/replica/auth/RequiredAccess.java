@@ -18,22 +18,22 @@ import java.util.Deque;
 import java.util.List;
 import java.util.stream.Stream;
 
-/// What a request needs permission for (spec/api.md §3.7). This is the only place that knows which
-/// keys a request reads and writes; [AuthState] judges the result.
+/// The permissions that a request requires (spec/api.md §3.7). This is the only place that
+/// determines which keys a request reads and writes; [AuthState] checks the result.
 ///
-/// Ranges are described as the client sent them. A transaction needs the rights for both branches
-/// and for everything that is nested in them, because nobody knows yet which operations will run.
+/// Ranges are recorded as the client sent them. A transaction requires permissions for both
+/// branches, including nested transactions, because it is not yet known which operations will run.
 public sealed interface RequiredAccess {
-  /// Anybody may make the request.
+  /// No permission is required.
   RequiredAccess NOTHING = new Nothing();
 
-  /// Everybody may make the request who has said who he is.
+  /// Requires an authenticated user.
   RequiredAccess ANY_USER = new AnyUser();
 
-  /// The request needs the role `root`.
+  /// Requires the `root` role.
   RequiredAccess ROOT = new Root();
 
-  /// No client may make the request, only a member.
+  /// Reserved for members; denied to all clients.
   RequiredAccess MEMBERS_ONLY = new MembersOnly();
 
   /// See [#NOTHING].
@@ -48,52 +48,52 @@ public sealed interface RequiredAccess {
   /// See [#MEMBERS_ONLY].
   record MembersOnly() implements RequiredAccess {}
 
-  /// The request shows a user. He may see himself; everybody else needs the role `root`.
+  /// Reads a user. Users can read their own record; anyone else needs the `root` role.
   record ShowUser(String name) implements RequiredAccess {}
 
-  /// The request shows a role. Users who have it may see it; everybody else needs the role `root`.
+  /// Reads a role. Users that have the role can read it; anyone else needs the `root` role.
   record ShowRole(String name) implements RequiredAccess {}
 
-  /// The request needs all these rights. If there are none, anybody may make it, but not with an
-  /// outdated token.
+  /// Requires all of these key permissions. If the list is empty, any client is allowed unless its
+  /// token is stale.
   record Keys(List<KeyUse> uses) implements RequiredAccess {
     public Keys {
       uses = List.copyOf(uses);
     }
   }
 
-  /// The request concerns all keys that are attached to some leases, and needs the right for each
-  /// of them. Every user may make it if there are none.
+  /// Requires the permission on every key attached to the leases. If there are no such keys, any
+  /// user is allowed.
   record Leases(Right right, List<LeaseId> leases) implements RequiredAccess {
     public Leases {
       leases = List.copyOf(leases);
     }
   }
 
-  /// What is done with a key.
+  /// The type of access to a key.
   enum Right {
     READ,
     WRITE
   }
 
-  /// One right that a request needs.
+  /// A single key permission that a request requires.
   sealed interface KeyUse {
-    /// The right for all keys of a range.
+    /// Permission on every key in a range.
     record InRange(Right right, KeyRange range) implements KeyUse {}
 
-    /// The right to attach a key to a lease. Whoever revokes the lease deletes all its keys, so
-    /// only those may add one who may write them all.
+    /// Permission to attach a key to a lease. Revoking a lease deletes all its keys, so attaching
+    /// one requires write permission on all of them.
     record Attaching(ByteString key, LeaseId lease) implements KeyUse {}
   }
 
-  /// Returns the access for reading or watching a range.
+  /// Returns the access required to read or watch a range.
   static RequiredAccess reading(KeyRange range) {
     return new Keys(List.of(new KeyUse.InRange(Right.READ, range)));
   }
 
-  /// Returns the access for a request that reads keys.
+  /// Returns the access required by a read request.
   ///
-  /// @throws IllegalArgumentException for other requests
+  /// @throws IllegalArgumentException if the request is not a read
   static RequiredAccess ofRead(MessageLite request) {
     return switch (request) {
       case RangeRequest range -> reading(KeyRange.of(range.getKey(), range.getRangeEnd()));
@@ -127,7 +127,7 @@ public sealed interface RequiredAccess {
       case REQUEST_PUT -> add(operation.getRequestPut(), uses);
       case REQUEST_DELETE_RANGE -> add(operation.getRequestDeleteRange(), uses);
       case REQUEST_TXN -> open.push(operation.getRequestTxn());
-      case REQUEST_NOT_SET -> {} // does nothing
+      case REQUEST_NOT_SET -> {} // no-op
     }
   }
 
@@ -152,7 +152,7 @@ public sealed interface RequiredAccess {
     return new KeyUse.InRange(right, KeyRange.of(key, rangeEnd));
   }
 
-  /// Returns the access that a command of the log needs.
+  /// Returns the access required by a log command.
   static RequiredAccess of(LogCommand command) {
     return switch (command.getCommandCase()) {
       case PUT -> {

@@ -16,17 +16,17 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
 
-/// The tokens that were issued through the log. A token consists of a secret of 16 letters and the
-/// index of its log entry: `kXbRtQwZmNpLsDfG.1234`. Only its owner knows the secret: the log and
-/// this class have nothing but its hash.
+/// Tracks the simple tokens issued through the log. A token consists of a 16-letter secret and the
+/// index of its log entry: `kXbRtQwZmNpLsDfG.1234`. Only the client holds the secret; the log and
+/// this class store its hash.
 ///
-/// Every member keeps the tokens in memory, each with its own clock. A token that is not used for
-/// some time expires. After a restart, clients log in again.
+/// Each member keeps the tokens in memory and expires idle ones based on its local clock. Clients
+/// must reauthenticate after a restart.
 ///
-/// The thread `apply` adds and removes tokens, any thread may look them up.
+/// Only the `apply` thread adds and removes tokens; lookups are thread-safe.
 public final class SimpleTokens implements Tokens {
-  /// How many tokens a user may have. Each client needs one. At the limit, expired tokens are
-  /// evicted, or else the least recently used one, so that nobody can fill the memory with tokens.
+  /// The maximum number of tokens per user; each client needs one. At the limit, expired tokens are
+  /// evicted, or else the least recently used one, so that a user cannot exhaust memory.
   static final int MAX_PER_USER = 4_096;
 
   private static final int SECRET_LETTERS = 16;
@@ -36,7 +36,7 @@ public final class SimpleTokens implements Tokens {
   private final LongSupplier nanoClock;
   private final long lifeNanos;
   private final Map<ByteString, Issued> bySecretHash = new ConcurrentHashMap<>();
-  private final Map<String, Deque<Issued>> byUser = new TreeMap<>(); // in the order of issue
+  private final Map<String, Deque<Issued>> byUser = new TreeMap<>(); // in issue order
 
   private static final class Issued {
     final String user;
@@ -52,7 +52,7 @@ public final class SimpleTokens implements Tokens {
     }
   }
 
-  /// @param life how long a token that nobody uses is valid
+  /// @param life how long an unused token stays valid
   public SimpleTokens(Duration life, LongSupplier nanoClock) {
     this.lifeNanos = life.toNanos();
     this.nanoClock = nanoClock;
@@ -67,9 +67,9 @@ public final class SimpleTokens implements Tokens {
     return secret.toString();
   }
 
-  /// Returns the token that the client gets.
+  /// Returns the token to send to the client.
   ///
-  /// @param index of the entry in which the login was logged
+  /// @param index the index of the Authenticate entry
   public static String token(String secret, long index) {
     return secret + "." + index;
   }
@@ -111,8 +111,8 @@ public final class SimpleTokens implements Tokens {
     return indexIn(token) > appliedIndex;
   }
 
-  /// Returns the index that stands in a token, or −1 if the token has another form. Both methods
-  /// above need it for every call, so this uses no regular expression.
+  /// Returns the log index embedded in a token, or −1 if the token is malformed. Runs on every
+  /// call, so it avoids regular expressions.
   private static long indexIn(String token) {
     int digits = token.length() - token.indexOf('.') - 1;
     if (digits < 1 || digits > MAX_INDEX_DIGITS || digits == token.length()) {
@@ -129,9 +129,9 @@ public final class SimpleTokens implements Tokens {
     return index;
   }
 
-  /// Adds the token of a login. Thread `apply`.
+  /// Registers a newly issued token. Called on the `apply` thread.
   ///
-  /// @param index of the entry with the login
+  /// @param index the index of the Authenticate entry
   public void issued(String user, ByteString secretHash, long index) {
     long nowNanos = nanoClock.getAsLong();
     Deque<Issued> all = byUser.computeIfAbsent(user, key -> new ArrayDeque<>());
@@ -148,8 +148,8 @@ public final class SimpleTokens implements Tokens {
     bySecretHash.put(secretHash, issued);
   }
 
-  /// Returns an expired token if there is one. A scan keeps lookups free of locks, and costs far
-  /// less than the password check that precedes it.
+  /// Returns an expired token if there is one. A linear scan keeps lookups lock-free and is far
+  /// cheaper than the password check that precedes it.
   private static Issued leastRecentlyUsed(Deque<Issued> tokens) {
     Issued oldest = tokens.getFirst();
     for (Issued token : tokens) {
@@ -160,7 +160,7 @@ public final class SimpleTokens implements Tokens {
     return oldest;
   }
 
-  /// Ends all tokens of a user. Thread `apply`.
+  /// Invalidates all of a user's tokens. Called on the `apply` thread.
   public void endAllOf(String user) {
     Deque<Issued> all = byUser.remove(user);
     if (all != null) {
@@ -168,7 +168,7 @@ public final class SimpleTokens implements Tokens {
     }
   }
 
-  /// Ends all tokens. Thread `apply`.
+  /// Invalidates all tokens. Called on the `apply` thread.
   public void endAll() {
     byUser.clear();
     bySecretHash.clear();

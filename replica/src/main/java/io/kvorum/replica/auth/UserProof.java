@@ -5,12 +5,12 @@ import io.kvorum.proto.auth.User;
 import io.kvorum.replica.command.Requester;
 import java.util.Optional;
 
-/// A client has shown which user it is, at the beginning of a call that lasts. It need not do that
-/// again when its token has expired, but when the user gets another password.
+/// The user that a client authenticated as at the start of a long-lived call. It survives token
+/// expiry but is invalidated by a password change.
 ///
-/// @param password the hash of the password that the user had then; empty if he had none
-/// @param isCurrent whether the credentials had the current auth revision then. An outdated JWT may
-///   predate that password, so it stays outdated
+/// @param password the user's password hash at that time, or empty if there was none
+/// @param isCurrent whether the credentials had the current auth revision at that time. A stale JWT
+///   may predate that password, so it remains stale
 public record UserProof(String user, Optional<ByteString> password, boolean isCurrent) {
   /// Older than every auth revision.
   private static final long OUTDATED = 0;
@@ -24,7 +24,7 @@ public record UserProof(String user, Optional<ByteString> password, boolean isCu
     return state.user(user).map(User::getPassword);
   }
 
-  /// Returns the user, or nothing if this proves nothing any more.
+  /// Returns the user, or empty if this authentication is no longer valid.
   public Optional<Requester> userIn(AuthState state) {
     return passwordOf(user, state).equals(password)
         ? Optional.of(new Requester.User(user, isCurrent ? state.revision() : OUTDATED))

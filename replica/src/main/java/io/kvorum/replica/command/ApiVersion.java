@@ -5,13 +5,13 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/// A version of the API. All patch releases of a minor release have the same one.
+/// An API version, as major and minor. Patch releases share the same API version.
 public record ApiVersion(int major, int minor) implements Comparable<ApiVersion> {
   private static final Pattern TEXT = Pattern.compile("(\\d{1,4})\\.(\\d{1,4})\\..*");
   private static final Comparator<ApiVersion> ORDER =
       Comparator.comparingInt(ApiVersion::major).thenComparingInt(ApiVersion::minor);
 
-  /// Parses `major.minor.patch`. Returns nothing for any other text.
+  /// Parses `major.minor.patch`. Returns empty if the string is malformed.
   public static Optional<ApiVersion> of(String text) {
     Matcher parts = TEXT.matcher(text);
     return parts.matches()
@@ -25,7 +25,7 @@ public record ApiVersion(int major, int minor) implements Comparable<ApiVersion>
     return ORDER.compare(this, other);
   }
 
-  /// Returns `major.minor.0`, the form in which clusters store their version.
+  /// Returns `major.minor.0`, the format in which the cluster version is stored.
   @Override
   public String toString() {
     return major + "." + minor + ".0";

@@ -5,15 +5,15 @@ import io.kvorum.mvcc.RangeQuery;
 import io.kvorum.mvcc.Revision;
 import java.util.List;
 
-/// The outcome of a command that was applied. It is the same on every member.
+/// The result of applying a command. It is identical on every member.
 public sealed interface ApplyResult {
-  /// The command took effect.
+  /// The command succeeded.
   ///
-  /// @param response the etcd response without its top-level header. The headers inside a
-  ///   transaction's response are set
-  /// @param revision the store revision for the header: the new one if the command changed
-  ///   something, otherwise the current one
-  /// @param late the reads whose results are still missing in the response
+  /// @param response the etcd response without its top-level header. Headers nested in a
+  ///   transaction response are set
+  /// @param revision the revision for the header: the new revision if the command modified the
+  ///   store, otherwise the current one
+  /// @param late deferred reads whose results are not yet in the response
   record Applied(MessageLite response, long revision, List<LateRead> late) implements ApplyResult {
     public Applied {
       late = List.copyOf(late);
@@ -24,16 +24,15 @@ public sealed interface ApplyResult {
     }
   }
 
-  /// A read whose result is still missing in the response, because it may be large. The member that
-  /// answers the client performs it after the command was applied. It reads the state that the
-  /// command saw, which may lie between two changes of the same transaction.
+  /// A read that is deferred until after apply because its result may be large. Only the member
+  /// that responds to the client executes it. It sees the same state as the command did, which may
+  /// be between two writes of the same transaction.
   ///
-  /// @param operation the operation of the transaction that the read belongs to. Operations are
-  ///   counted from 0 in the order of the responses, including those of nested transactions. 0 if
-  ///   the command is not a transaction
-  /// @param end the first change that the read must not see
+  /// @param operation the zero-based index of the transaction operation, in response order and
+  ///   including nested transactions; 0 if the command is not a transaction
+  /// @param end the first change that is not visible to the read
   record LateRead(int operation, RangeQuery query, Revision end) {}
 
-  /// The command was refused and changed nothing.
+  /// The command was rejected and had no effect.
   record Rejected(Rejection rejection) implements ApplyResult {}
 }

@@ -1,37 +1,37 @@
 package io.kvorum.replica.command;
 
-/// Why a request is refused that concerns users, roles or permissions, or that its requester may
-/// not make (spec/api.md §3.7).
+/// The reason an authentication, authorization or auth management request is rejected (spec/api.md
+/// §3.7).
 public enum AuthRefusal {
-  /// The requester has not said who it is. Also refuses to add a user without a name.
+  /// The caller is unauthenticated, or the user to be added has an empty name.
   USER_EMPTY,
   /// The token is malformed, expired or unknown.
   INVALID_TOKEN,
-  /// Users or roles have changed since the requester was identified.
+  /// Users or roles have changed since the caller was authenticated.
   OLD_REVISION,
-  /// The requester lacks a right that the request needs.
+  /// The caller lacks a required permission.
   PERMISSION_DENIED,
   USER_NOT_FOUND,
   USER_EXISTS,
   ROLE_EMPTY,
   ROLE_NOT_FOUND,
   ROLE_EXISTS,
-  /// The user does not have the role that is to be revoked.
+  /// The role to revoke is not granted to the user.
   ROLE_NOT_GRANTED,
-  /// The request to grant a permission does not say which.
+  /// The grant request does not specify a permission.
   PERMISSION_NOT_GIVEN,
-  /// The role does not have exactly the permission that is to be revoked.
+  /// The role has no permission that exactly matches the one to revoke.
   PERMISSION_NOT_GRANTED,
-  /// The change would lock everybody out, or the range of a permission is empty.
+  /// The change would lock out all users, or the permission's key range is empty.
   INVALID_MANAGEMENT,
-  /// Access control cannot be turned on without the user `root`.
+  /// Auth cannot be enabled because the `root` user does not exist.
   ROOT_USER_MISSING,
-  /// Access control cannot be turned on as long as the user `root` does not have the role `root`.
+  /// Auth cannot be enabled because the `root` user does not have the `root` role.
   ROOT_ROLE_MISSING,
-  /// Nobody can log in while access control is off.
+  /// Authentication was attempted while auth is disabled.
   NOT_ENABLED,
-  /// There is no such user, or the password is wrong.
+  /// The user does not exist or the password is wrong.
   LOGIN_FAILED,
-  /// The user was added without a password, so he cannot log in with one.
+  /// The user was created without a password and cannot use password authentication.
   NO_PASSWORD
 }

@@ -12,25 +12,24 @@ import io.kvorum.replica.proto.command.LogCommand;
 import io.kvorum.replica.proto.command.LogCommand.CommandCase;
 import java.io.IOException;
 
-/// Encodes commands as payloads of log entries, and decodes them.
+/// Encodes and decodes commands as log entry payloads.
 ///
-/// Every payload was checked before it was proposed, and the log protects it with checksums. If it
-/// cannot be decoded, a newer or a faulty program has written it. A member that skipped it would
-/// diverge from the others, so it must stop.
+/// Payloads are validated before they are proposed and checksummed in the log, so one that fails to
+/// decode was written by a newer or buggy build. Skipping it would cause the member to diverge, so
+/// the member must stop.
 public final class CommandCodec {
-  /// The format that this program writes. It understands no other.
+  /// The only format version that this build reads and writes.
   public static final int VERSION = 1;
 
-  /// The deepest nesting of protobuf messages that is accepted. A nested transaction takes three
-  /// levels. Valid requests stay far below this limit, and the stack has room for far more.
+  /// The protobuf recursion limit. Each nested transaction uses three levels. Valid requests stay
+  /// well below this limit, which is in turn well below what the stack can handle.
   private static final int MAX_NESTING = 1_000;
 
   private CommandCodec() {}
 
-  /// Adds the format, the proposal's identity and the requester to the command, and encodes it.
+  /// Stamps the command with the format version, proposal ID and principal, and encodes it.
   public static ByteString encode(Requester requester, LogCommand.Builder command, ProposalId id) {
-    Invariant.check(
-        command.getCommandCase() != CommandCase.COMMAND_NOT_SET, "a command says nothing");
+    Invariant.check(command.getCommandCase() != CommandCase.COMMAND_NOT_SET, "command is not set");
     switch (requester) {
       case Requester.Nobody nobody -> command.clearRequester();
       case Requester.ProposingMember member -> command.setMember(true);
@@ -46,7 +45,7 @@ public final class CommandCodec {
         .toByteString();
   }
 
-  /// Returns how many bytes of the encoded command the format and the proposal's identity take.
+  /// Returns the encoded size of the format version and proposal ID.
   public static int stampBytes(ProposalId id) {
     return CodedOutputStream.computeUInt32Size(LogCommand.VERSION_FIELD_NUMBER, VERSION)
         + CodedOutputStream.computeUInt64Size(
@@ -56,21 +55,22 @@ public final class CommandCodec {
         + CodedOutputStream.computeUInt64Size(LogCommand.SEQUENCE_FIELD_NUMBER, id.sequence());
   }
 
-  /// Decodes an entry's payload. Throws [ProgramOutdated] if a newer program has written it, and
-  /// [InvariantViolation] if it is damaged.
+  /// Decodes an entry payload.
+  ///
+  /// @throws ProgramOutdated if it was written by a newer build
+  /// @throws InvariantViolation if it is corrupt
   public static LogCommand decode(ByteString payload) {
     LogCommand command = parse(payload);
     if (command.getVersion() > VERSION) {
       throw new ProgramOutdated(
-          "log command of format %d, this program knows %d"
+          "log command has format %d, but this build supports %d"
               .formatted(command.getVersion(), VERSION));
     }
-    Invariant.check(command.getVersion() == VERSION, "log command of no known format");
+    Invariant.check(command.getVersion() == VERSION, "log command has an unknown format");
     return command;
   }
 
-  /// Returns the kind of an encoded command without decoding it, in time that does not depend on
-  /// its size.
+  /// Returns the type of an encoded command without decoding it, in constant time.
   public static CommandCase kindOf(ByteString payload) {
     CodedInputStream input = payload.newCodedInput();
     try {
@@ -83,7 +83,7 @@ public final class CommandCodec {
       }
       return CommandCase.COMMAND_NOT_SET;
     } catch (IOException e) {
-      throw new InvariantViolation("log command of " + payload.size() + " bytes is damaged", e);
+      throw new InvariantViolation("log command of " + payload.size() + " bytes is corrupt", e);
     }
   }
 
@@ -96,9 +96,9 @@ public final class CommandCodec {
       input.checkLastTagWas(0);
       return command;
     } catch (InvalidProtocolBufferException e) {
-      throw new InvariantViolation("log command of " + payload.size() + " bytes is damaged", e);
+      throw new InvariantViolation("log command of " + payload.size() + " bytes is corrupt", e);
     } catch (IOException e) {
-      throw new InvariantViolation("a byte string failed to be read", e);
+      throw new InvariantViolation("unexpected I/O error reading a ByteString", e);
     }
   }
 }

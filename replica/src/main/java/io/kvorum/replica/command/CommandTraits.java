@@ -47,31 +47,31 @@ public record CommandTraits(
     }
   }
 
-  /// Whether a command may use the reserve of an overloaded member.
+  /// Whether a command can use reserved capacity on an overloaded member.
   public enum Priority {
-    /// It may not.
+    /// Cannot use reserved capacity.
     ORDINARY,
-    /// It may, because it frees resources or keeps the cluster itself working.
+    /// Can use reserved capacity, because it frees resources or keeps the cluster running.
     RESERVED
   }
 
-  /// What happens to a command that no leader can accept yet, for example because none is known.
+  /// What happens to a command when no leader can accept it, for example during an election.
   public enum Patience {
-    /// It waits and is proposed again later.
+    /// The command is held and retried.
     WAITS,
-    /// It fails at once. The leader has decided about leases by its clock. If the command were
-    /// proposed again later, it could undo a renewal that happened in between.
+    /// The command fails immediately. Lease decisions are based on the leader's clock, so a later
+    /// retry could undo a renewal that happened in the meantime.
     FAILS
   }
 
-  /// The alarms under which a command is refused (spec/api.md §3.6).
+  /// The alarms that cause a command to be rejected (spec/api.md §3.6).
   public enum RefusedUnder {
-    /// None.
+    /// Not affected by alarms.
     NO_ALARM,
-    /// CORRUPT, because the command changes data that may already differ between members.
+    /// Rejected under CORRUPT, because it modifies data that may already have diverged.
     CORRUPT,
-    /// CORRUPT, and also NOSPACE, because the command takes space. A transaction is refused under
-    /// NOSPACE only if it may put a key.
+    /// Rejected under CORRUPT and, because it consumes space, under NOSPACE. A transaction is
+    /// rejected under NOSPACE only if it can put a key.
     ANY_ALARM
   }
 
@@ -85,7 +85,7 @@ public record CommandTraits(
     ENDED_LEASES
   }
 
-  /// Returns the description of a command.
+  /// Returns the traits of a command type.
   public static CommandTraits of(CommandCase command) {
     return Objects.requireNonNull(TABLE.get(command));
   }
@@ -106,7 +106,7 @@ public record CommandTraits(
       case MEMBER_CHANGE, MEMBER_ADDRESSES -> own(RESERVED, WAITS, NO_ALARM, BOUNDED);
       case AUTH_CHANGE -> own(RESERVED, WAITS, NO_ALARM, BOUNDED);
       case LOGIN -> etcd("Authenticate", RESERVED, WAITS, NO_ALARM, BOUNDED);
-      // A newer program has written the command. The state machine stops the member.
+      // Written by a newer build. The state machine stops the member.
       case COMMAND_NOT_SET -> own(ORDINARY, FAILS, NO_ALARM, BOUNDED);
     };
   }

@@ -4,13 +4,13 @@ import io.kvorum.mvcc.ApplyBatch;
 import io.kvorum.raft.EntryId;
 import java.util.function.LongSupplier;
 
-/// The circumstances under which a command is executed.
+/// The context in which a command is applied.
 ///
-/// @param clock this member's clock. It may only affect state that is not replicated: the deadlines
-///   of leases on the leader
+/// @param clock this member's clock. It must only affect unreplicated state, namely the leader's
+///   lease deadlines
 public record Execution(ApplyBatch batch, EntryId entry, Audience audience, LongSupplier clock) {
-  /// Whether a request on this member waits for the answer. If not, the answer need not be built,
-  /// but the command must write the same data.
+  /// Whether a request on this member is waiting for the response. If not, the response need not be
+  /// built, but the command must write the same data.
   public enum Audience {
     AWAITED,
     NOBODY

@@ -1,25 +1,27 @@
 package io.kvorum.replica.command;
 
-/// The levels of replicated behaviour (decision 13). What a command does may depend on the level
-/// that the cluster has reached, but on no other difference between programs.
+/// Feature levels, which version the behavior of the replicated state machine (decision 13). The
+/// effect of a command can depend on the cluster's feature level, but on no other difference
+/// between builds.
 public final class FeatureLevel {
-  /// The level that all programs support.
+  /// The initial level, supported by every build.
   public static final int FIRST = 1;
 
   private static final int NEWEST = FIRST;
 
   private FeatureLevel() {}
 
-  /// The highest level that this program understands, at which it bootstraps clusters.
+  /// Returns the highest level that this build supports. New clusters are bootstrapped at this
+  /// level.
   public static int newest() {
     return NEWEST;
   }
 
-  /// Throws [ProgramOutdated] if this program does not understand the level.
+  /// Throws [ProgramOutdated] if this build does not support the level.
   public static void check(int level) {
     if (level > NEWEST) {
       throw new ProgramOutdated(
-          "the cluster makes use of feature level %d, this program knows up to %d"
+          "the cluster uses feature level %d, but this build supports up to %d"
               .formatted(level, NEWEST));
     }
   }

@@ -9,18 +9,18 @@ import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/// A set of keys, stored as disjoint spans `[start, end)`. Spans that touch each other are joined.
-/// One thread fills it; afterwards, any thread may ask it.
+/// A set of keys stored as disjoint `[start, end)` spans. Adjacent spans are merged. Must be built
+/// by a single thread; can then be read from any thread.
 public final class KeySpans {
   private static final ByteString ZERO = ByteString.copyFrom(new byte[] {0});
 
   private final TreeMap<ByteString, ByteString> endByStart = new TreeMap<>(KEY_ORDER);
 
-  /// The start of the span that has no end, if there is one.
+  /// The start of the unbounded span, if there is one.
   private Optional<ByteString> openStart = Optional.empty();
 
-  /// Adds the keys of an API range: only `key` if `rangeEnd` is empty, all keys from `key` on if
-  /// `rangeEnd` is one zero byte, and `[key, rangeEnd)` otherwise.
+  /// Adds an API key range: just `key` if `rangeEnd` is empty, all keys >= `key` if `rangeEnd` is a
+  /// single zero byte, and `[key, rangeEnd)` otherwise.
   public void add(ByteString key, ByteString rangeEnd) {
     if (rangeEnd.equals(ZERO)) {
       addOpen(key);
@@ -29,7 +29,7 @@ public final class KeySpans {
     }
   }
 
-  /// Adds all keys of `others`. The cost depends on the number of spans in `others`.
+  /// Adds all keys in `others`, in time proportional to its number of spans.
   public void addAll(KeySpans others) {
     others.endByStart.forEach(this::addSpan);
     others.openStart.ifPresent(this::addOpen);
@@ -47,7 +47,8 @@ public final class KeySpans {
     return span != null && KEY_ORDER.compare(key, span.getValue()) < 0;
   }
 
-  /// Tells whether the set contains every key of a range. An empty range must start within the set.
+  /// Returns whether the set contains every key in a range. An empty range is contained only if its
+  /// start key is.
   public boolean containsAll(KeyRange range) {
     if (isOpenFrom(range.start())) {
       return true;
@@ -64,7 +65,7 @@ public final class KeySpans {
     return openStart.isPresent() && KEY_ORDER.compare(key, openStart.get()) >= 0;
   }
 
-  /// Tells whether the set contains one of `keys`. Iterates over the smaller of the two.
+  /// Returns whether the set contains any of `keys`. Iterates over the smaller of the two.
   public boolean containsAnyOf(NavigableSet<ByteString> keys) {
     if (keys.size() <= spanCount()) {
       return keys.stream().anyMatch(this::contains);

@@ -1,8 +1,7 @@
 package io.kvorum.replica.command;
 
-/// A newer program has written something that this one does not understand: a command in the log, a
-/// stored record or a feature level. If the member ignored it, its state would diverge from that of
-/// the others, so it stops.
+/// Thrown on encountering a log command, stored record or feature level from a newer build.
+/// Ignoring it would cause this member's state to diverge, so the member stops.
 public final class ProgramOutdated extends RuntimeException {
   public ProgramOutdated(String message) {
     super(message);

@@ -3,19 +3,19 @@ package io.kvorum.replica.command;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.replica.proto.command.LogCommand;
 
-/// The identity of a proposal in the log. A result is only given to a request of the same member
-/// and the same boot (raft-B4).
+/// Identifies a proposal in the log. A result is delivered only to a request from the same member
+/// and boot epoch (raft-B4).
 ///
-/// @param sequence the number of the proposal within the boot
+/// @param sequence the sequence number within the boot epoch
 public record ProposalId(Proposer proposer, long sequence) {
-  /// Returns the identity that is stored in a command.
+  /// Returns the ID stored in a command.
   public static ProposalId of(LogCommand command) {
     Proposer proposer = new Proposer(new MemberId(command.getMemberId()), command.getBootEpoch());
     return new ProposalId(proposer, command.getSequence());
   }
 
-  /// A member between a start and its next start.
+  /// One incarnation of a member.
   ///
-  /// @param bootEpoch a number that grows with every start of the member
+  /// @param bootEpoch increases on every restart
   public record Proposer(MemberId member, long bootEpoch) {}
 }

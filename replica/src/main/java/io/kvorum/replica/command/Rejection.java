@@ -2,45 +2,43 @@ package io.kvorum.replica.command;
 
 import io.kvorum.lease.LeaseId;
 
-/// Why the state machine refuses a command. Every member refuses it for the same reason at the same
-/// log index, and nothing is changed. `GrpcErrors` maps each reason to the status and text that
-/// etcd sends.
+/// The reason the state machine rejected a command. Rejections are deterministic across members and
+/// leave the state unchanged. `GrpcErrors` maps each one to etcd's status code and message.
 public sealed interface Rejection {
-  /// The requested revision is compacted. A compaction is also refused if its revision is already
-  /// compacted.
+  /// The requested revision has been compacted. Also returned for a compaction at such a revision.
   record Compacted(RevisionBounds revisions) implements Rejection {}
 
-  /// The requested revision is higher than the newest one of the store.
+  /// The requested revision is greater than the current revision.
   record FutureRevision(RevisionBounds revisions) implements Rejection {}
 
-  /// A put, transaction or revoke names a lease that does not exist.
+  /// A put, transaction or revoke refers to a lease that does not exist.
   record LeaseNotFound(LeaseId lease) implements Rejection {}
 
-  /// A grant names a lease that already exists.
+  /// A grant specifies a lease ID that already exists.
   record LeaseExists(LeaseId lease) implements Rejection {}
 
-  /// A grant asks for more than 9,000,000,000 seconds.
+  /// A grant requests a TTL above 9,000,000,000 seconds.
   record LeaseTtlTooLarge(long ttlSeconds) implements Rejection {}
 
-  /// A put is to keep the value or lease of a key that does not exist.
+  /// A put sets `ignore_value` or `ignore_lease` on a key that does not exist.
   record KeyNotFound() implements Rejection {}
 
-  /// The puts of a transaction with `ignore_value` would copy too many bytes of stored values.
+  /// The `ignore_value` puts in a transaction would copy too many bytes of existing values.
   record KeptValuesTooLarge() implements Rejection {}
 
-  /// The replicated NOSPACE alarm is raised. The free disk space of a member must not decide this,
-  /// because it differs between members.
+  /// The replicated NOSPACE alarm is active. Local free disk space cannot be used for this
+  /// decision, because it differs between members.
   record NoSpace() implements Rejection {}
 
-  /// The replicated CORRUPT alarm is raised.
+  /// The replicated CORRUPT alarm is active.
   record Corrupt() implements Rejection {}
 
-  /// The change is not possible with the current members.
+  /// The change is invalid for the current membership.
   record Membership(MembershipRefusal refusal) implements Rejection {}
 
-  /// The requester may not do this, or the change of users and roles is not possible.
+  /// The principal lacks permission, or the user or role change is invalid.
   record Auth(AuthRefusal refusal) implements Rejection {}
 
-  /// The requested revision, and the compacted or newest revision that excludes it.
+  /// The requested revision and the bound it violates: the compacted or the current revision.
   record RevisionBounds(long requested, long bound) {}
 }

@@ -2,19 +2,18 @@ package io.kvorum.replica.command;
 
 import io.kvorum.replica.proto.command.LogCommand;
 
-/// Who requested a command. The proposing member states it, and the command carries it to all
-/// members.
+/// The identity on whose behalf a command runs. Determined by the proposing member and replicated
+/// with the command.
 public sealed interface Requester {
-  /// A client that has not authenticated.
+  /// An unauthenticated client.
   Requester NOBODY = new Nobody();
 
-  /// The proposing member itself. No client has requested the command.
+  /// The proposing member itself, for internal commands.
   Requester MEMBER = new ProposingMember();
 
-  /// A user of the cluster.
+  /// An authenticated user.
   ///
-  /// @param authRevision the revision of the users, roles and permissions against which the request
-  ///   was checked
+  /// @param authRevision the auth revision at which the request was checked
   record User(String name, long authRevision) implements Requester {}
 
   /// See [#NOBODY].
@@ -23,7 +22,7 @@ public sealed interface Requester {
   /// See [#MEMBER].
   record ProposingMember() implements Requester {}
 
-  /// Returns the requester that is stored in a command.
+  /// Returns the principal stored in a command.
   static Requester of(LogCommand command) {
     return switch (command.getRequesterCase()) {
       case USER -> new User(command.getUser().getName(), command.getUser().getAuthRevision());

@@ -21,24 +21,23 @@ import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// A member's data directory: its lock, its identity, and the paths of the log and the database
+/// A member's data directory: its lock, its identity, and the locations of the log and the database
 /// (docs/decisions/0003-data-directory.md).
 ///
-/// Opening it takes the exclusive lock, which [#close()] or the end of the process releases. If the
-/// directory is new, or an earlier start has not finished creating its files, it has a
-/// [#foundation()]. The log and the database must then be created from that before [#founded()] is
-/// called.
+/// Opening it acquires an exclusive lock, held until [#close()] or process exit. If the directory
+/// is new or an earlier bootstrap was interrupted, [#foundation()] is present; the caller must then
+/// create the log and the database from it and call [#founded()].
 public final class DataDirectory implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(DataDirectory.class);
 
-  /// The directory of everything that a member has.
+  /// The subdirectory that holds all of a member's files.
   public static final String MEMBER = "member";
 
-  /// An empty file that keeps etcd from starting. etcd deletes a log directory that has no `*.wal`
-  /// file, and refuses one in which no such file has a name that it can parse (decision 41).
+  /// An empty file that prevents etcd from starting here. etcd deletes a log directory that has no
+  /// `*.wal` file, but refuses to start if it cannot parse the name of any such file (decision 41).
   public static final String ETCD_GUARD = "kvorum.wal";
 
-  /// Exists at the root of every ext4 file system. It is never read, counted or deleted.
+  /// Present at the root of every ext4 file system. Always ignored.
   public static final String LOST_AND_FOUND = "lost+found";
 
   private static final String WAL = "wal";
@@ -64,17 +63,17 @@ public final class DataDirectory implements AutoCloseable {
     this.foundation = foundation;
   }
 
-  /// Decides to which member and cluster a new data directory belongs. It is not called for a
-  /// complete one, whose identity file has the ids.
+  /// Determines the member and cluster for a new data directory. Not called for an initialized one,
+  /// whose IDs come from the identity file.
   @FunctionalInterface
   public interface Founding {
     Foundation decide() throws DataFailure;
   }
 
-  /// Opens `dataDirectory`, or starts to create it if it is new.
+  /// Opens `dataDirectory`, starting its initialization if it is new.
   ///
-  /// @param walDirectory the directory of the Raft log, if it is not inside the data directory
-  /// @throws DataFailure if the directory cannot be used; nothing was changed then
+  /// @param walDirectory the Raft log directory, if it is outside the data directory
+  /// @throws DataFailure if the directory is unusable, in which case nothing has been modified
   public static DataDirectory open(
       Path dataDirectory, Optional<Path> walDirectory, Founding founding) throws DataFailure {
     Path member = dataDirectory.resolve(MEMBER);
@@ -93,7 +92,7 @@ public final class DataDirectory implements AutoCloseable {
     }
   }
 
-  /// Returns the failure for an error of the file system in a data directory.
+  /// Wraps a file system error in a data directory.
   public static DataFailure unusable(Path dataDirectory, IOException cause) {
     return new DataFailure("cannot use data directory " + dataDirectory, cause);
   }
@@ -125,13 +124,13 @@ public final class DataDirectory implements AutoCloseable {
     SnapshotFolder.deleteTree(directory.temporary());
     PrivateFiles.createDirectories(directory.temporary());
     guardAgainstEtcd(wal);
-    guardAgainstEtcd(member.resolve(WAL)); // where an etcd without --wal-dir looks
+    guardAgainstEtcd(member.resolve(WAL)); // etcd's default when --wal-dir is not set
     restrict(wal);
     return directory;
   }
 
-  /// Deletes the content of a directory that may be a mount point or a symbolic link, except for
-  /// [#LOST_AND_FOUND].
+  /// Deletes a directory's contents, except [#LOST_AND_FOUND]. The directory itself could be a
+  /// mount point or a symbolic link.
   static void clear(Path directory) throws IOException {
     if (Files.isDirectory(directory)) {
       try (Stream<Path> entries = Files.list(directory)) {
@@ -142,7 +141,7 @@ public final class DataDirectory implements AutoCloseable {
     }
   }
 
-  /// Creates a log directory and its [#ETCD_GUARD] durably, unless they exist.
+  /// Durably creates a log directory and its [#ETCD_GUARD] if they do not exist.
   private static void guardAgainstEtcd(Path wal) throws IOException {
     if (!Files.exists(wal.resolve(ETCD_GUARD))) {
       DirectoryFiles files = DirectoryFiles.at(wal);
@@ -151,8 +150,8 @@ public final class DataDirectory implements AutoCloseable {
     }
   }
 
-  /// Closes an existing log directory to other users. Its segments may be readable by everybody,
-  /// and with `--wal-dir` the mode of `member` does not protect them.
+  /// Restricts an existing log directory to its owner. Its segments could be world-readable, and
+  /// with `--wal-dir` they are not protected by the permissions on `member`.
   private static void restrict(Path wal) {
     try {
       PrivateFiles.restrict(wal);
@@ -161,8 +160,8 @@ public final class DataDirectory implements AutoCloseable {
     }
   }
 
-  /// Refuses a log or a database that is not a directory. A member never creates such a file, and
-  /// founding would delete it.
+  /// Fails if the log or database path is not a directory. A member never creates such a file, and
+  /// bootstrapping would delete it.
   private static void requireFolders(Path wal, Path member) throws DataFailure {
     for (Path part : List.of(wal, database(member))) {
       if (Files.exists(part) && !Files.isDirectory(part)) {
@@ -171,8 +170,8 @@ public final class DataDirectory implements AutoCloseable {
     }
   }
 
-  /// Refuses a log or a database without an identity file. It is damaged, or belongs to another
-  /// program.
+  /// Fails if there is a log or database but no identity file, which means that the directory is
+  /// corrupt or belongs to another application.
   private static void refuseStrayData(Optional<StoreIdentity> known, Path wal, Path member)
       throws IOException, DataFailure {
     requireFolders(wal, member);
@@ -235,7 +234,7 @@ public final class DataDirectory implements AutoCloseable {
     }
   }
 
-  /// Opens a file, and locks it until it is closed or the process ends.
+  /// Opens a file and locks it until the channel is closed or the process exits.
   static FileChannel lock(Path file) throws IOException, DataFailure {
     FileChannel channel =
         PrivateFiles.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
@@ -245,7 +244,7 @@ public final class DataDirectory implements AutoCloseable {
         return channel;
       }
     } catch (OverlappingFileLockException e) {
-      // This process has the lock already: a program has started the same member twice.
+      // This process already holds the lock: the same member was started twice in one JVM.
     } catch (IOException e) {
       channel.close();
       throw e;
@@ -254,7 +253,7 @@ public final class DataDirectory implements AutoCloseable {
     throw inUse(file);
   }
 
-  /// Takes a shared lock, which needs no write permission, until the channel is closed.
+  /// Acquires a shared lock, which does not require write permission, until the channel is closed.
   public static void lockShared(FileChannel channel, Path file) throws IOException, DataFailure {
     try {
       if (channel.tryLock(0, Long.MAX_VALUE, true) == null) {
@@ -270,8 +269,8 @@ public final class DataDirectory implements AutoCloseable {
         "data directory is in use by another process: cannot lock " + file.toAbsolutePath());
   }
 
-  /// Records durably that the log and the database are complete. From now on, both must exist at
-  /// every start.
+  /// Durably marks bootstrap as complete. From then on, both the log and the database must exist at
+  /// startup.
   public void founded() throws IOException {
     identity = identity.withState(StoreIdentity.State.MEMBER);
     identity.writeInto(member);
@@ -283,7 +282,8 @@ public final class DataDirectory implements AutoCloseable {
     return Objects.requireNonNull(member.getParent());
   }
 
-  /// What the log and the database must be created from; empty once they exist.
+  /// Returns the bootstrap state for creating the log and the database, or empty if they already
+  /// exist.
   public Optional<Foundation> foundation() {
     return foundation;
   }
@@ -302,12 +302,12 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   /// Returns the database with the highest index in its name. Installing a snapshot creates a
-  /// database with the index of the snapshot (decision 10).
+  /// database named after the snapshot's index (decision 10).
   private static Path database(Path member) {
     return databases(member).getLast();
   }
 
-  /// The paths of all state databases, the current one last.
+  /// Returns the paths of all state databases, with the current one last.
   List<Path> databases() {
     return databases(member);
   }
@@ -327,17 +327,17 @@ public final class DataDirectory implements AutoCloseable {
     return member.resolve(String.format(Locale.ROOT, "%s-%016x", DATABASE, index));
   }
 
-  /// Makes the renaming of databases durable.
+  /// Fsyncs the parent directory to make database renames durable.
   void syncDatabases() throws IOException {
     syncDirectory(member);
   }
 
-  /// The directory of snapshots that are sent or received.
+  /// The directory for inbound and outbound snapshots.
   Path snapshots() {
     return member.resolve("snap");
   }
 
-  /// The directory of the file that lists the known peers.
+  /// The directory that contains the known-peers file.
   Path peers() {
     return member;
   }

@@ -2,8 +2,8 @@ package io.kvorum.replica.data;
 
 import io.kvorum.invariant.ErrorMessages;
 
-/// The data directory cannot be used or created until an operator changes something. The message
-/// says what is wrong and, where it helps, how to change it; the causes say why.
+/// Thrown when the data directory cannot be opened or created without operator intervention. The
+/// message describes the problem and, where possible, the fix.
 
 public final class DataFailure extends Exception {
   public DataFailure(String message) {

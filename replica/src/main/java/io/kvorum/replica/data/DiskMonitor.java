@@ -7,12 +7,12 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Reports a stalled disk in the log and to the health checks (decision 40).
+/// Reports disk stalls in the log and through the health checks (decision 40).
 ///
-/// Raft measures the latency, and times the writes of its log itself. This class tells it when a
-/// write to the state store is blocked. It never touches the disk.
+/// The Raft node tracks disk latency and times its own log writes; this class notifies it when a
+/// state store write is blocked. It performs no I/O.
 ///
-/// The thread `clock` calls [#tick]; any thread may ask for the problems.
+/// [#tick] runs on the `clock` thread. The health queries are thread-safe.
 public final class DiskMonitor {
   private static final Logger log = LoggerFactory.getLogger(DiskMonitor.class);
   private static final Duration LIVENESS_TIMEOUT = Duration.ofSeconds(20);
@@ -24,11 +24,11 @@ public final class DiskMonitor {
   private boolean isStateStoreBlocked;
   private boolean isStallLogged;
 
-  /// The methods of the Raft node that concern the disk.
+  /// The disk-related hooks of the Raft node.
   public record Raft(
       Supplier<Duration> latency, Runnable stateStoreBlocked, Runnable stateStoreResumed) {}
 
-  /// @param pendingWrite identifies the write to the state store that is in progress, if any
+  /// @param pendingWrite identifies the in-flight state store write, if any
   public DiskMonitor(Raft raft, Supplier<OptionalLong> pendingWrite, Duration electionTimeout) {
     this.raft = raft;
     this.pendingWrite = pendingWrite;
@@ -61,18 +61,18 @@ public final class DiskMonitor {
       log.atWarn()
           .addKeyValue("waiting-for", isStateStoreBlocked ? "state store" : "raft log")
           .addKeyValue("latency", latency)
-          .log("disk is stalled; this member is not ready, and avoids the leadership");
+          .log("disk is stalled; this member is not ready and will avoid leadership");
     } else {
       log.atInfo().log("disk has recovered");
     }
   }
 
-  /// Why this member should get no requests, if its disk is stalled.
+  /// Returns the reason for failing the readiness check if the disk is stalled.
   public Optional<String> readinessProblem() {
     return problemFrom(Duration.ZERO);
   }
 
-  /// Why this member should be restarted, if its disk has stalled for a long time.
+  /// Returns the reason for failing the liveness check if the stall has been prolonged.
   public Optional<String> livenessProblem() {
     return problemFrom(LIVENESS_TIMEOUT);
   }

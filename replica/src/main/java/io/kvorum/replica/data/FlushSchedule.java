@@ -3,24 +3,24 @@ package io.kvorum.replica.data;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
-/// Makes the state durable after every so many applied entries (`--snapshot-count`). A start then
-/// replays few entries, and the log before them can be dropped.
+/// Flushes the state every `--snapshot-count` applied entries, which bounds log replay at startup
+/// and allows earlier entries to be discarded.
 ///
-/// The store also does this by itself after a number of bytes. Each time creates a file, so there
-/// is a shortest interval, however few entries are configured.
+/// The store also flushes automatically based on size. Every flush creates an SST file, so a
+/// minimum interval applies regardless of the configured count.
 public final class FlushSchedule {
   private static final long SHORTEST_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   private final long entries;
   private final LongSupplier applied;
   private final Runnable flush;
-  private long nextNanos; // written by the thread `clock`
+  private long nextNanos; // written by the `clock` thread
   private volatile long durable;
 
-  /// @param entries the number of entries, at least 1
-  /// @param applied returns the index of the newest entry that the state contains
-  /// @param flush makes the state durable soon
-  /// @param durable the index of the newest entry that the durable state contains
+  /// @param entries the number of entries between flushes; at least 1
+  /// @param applied supplies the applied index
+  /// @param flush triggers an asynchronous flush
+  /// @param durable the index of the last entry in the durable state
   public FlushSchedule(
       long entries, LongSupplier applied, Runnable flush, long durable, LongSupplier nanoClock) {
     this.entries = entries;
@@ -30,7 +30,8 @@ public final class FlushSchedule {
     this.nextNanos = nanoClock.getAsLong();
   }
 
-  /// Records that the state up to `index` is durable, whatever the reason was.
+  /// Called when the state up to `index` has become durable, regardless of what triggered the
+  /// flush.
   public void stateDurable(long index) {
     durable = index;
   }

@@ -22,22 +22,22 @@ import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// `--force-new-cluster`: changes the log of a stopped member so that it is the only member of its
-/// cluster (decision 12).
+/// Implements `--force-new-cluster` by modifying a stopped member's log to make it the only member
+/// of its cluster (decision 12).
 ///
-/// This appends one configuration entry in a new term, in which the member votes for itself, and
-/// commits everything up to that entry. The log then looks as if the member had been elected and
-/// had committed the change. So the start that follows is an ordinary one.
+/// Appends one configuration entry in a new term, records a vote for this member, and commits
+/// through that entry. The log then looks as if the member had won an election and committed the
+/// change, so startup proceeds normally.
 final class ForcedCluster {
   private static final Logger log = LoggerFactory.getLogger(ForcedCluster.class);
 
   private ForcedCluster() {}
 
-  /// Appends the entry durably, and logs a warning.
+  /// Durably appends the entry and logs a warning.
   ///
-  /// @param stored the state of the cluster at the applied index
-  /// @param peerUrls the peer URLs of this member, in case the cluster has removed it
-  /// @throws DataFailure if the member has no data with which a cluster could continue
+  /// @param stored the cluster state at the applied index
+  /// @param peerUrls this member's peer URLs, needed if it had been removed from the cluster
+  /// @throws DataFailure if the member has no data to start a cluster from
   static void writeInto(
       Recovery recovery, StoreIdentity identity, ClusterState stored, List<String> peerUrls)
       throws IOException, DataFailure {
@@ -50,14 +50,13 @@ final class ForcedCluster {
         .addKeyValue("commit-index", recovered.hardState().commitIndex())
         .addKeyValue("last-index", recovered.lastIndex())
         .log(
-            "FORCING A NEW CLUSTER: this member goes on alone, every other member is removed for"
-                + " good, and what only they hold is lost; start it without --force-new-cluster"
+            "FORCING A NEW CLUSTER: all other members are permanently"
+                + " removed, and data that only they hold is lost; restart without --force-new-cluster"
                 + " from now on");
     recovery.log().append(List.of(entry));
   }
 
-  /// Returns what is written to the log: the entry, and a hard state that commits it with
-  /// everything before it.
+  /// Returns the log write: the entry, and a hard state that commits it and all earlier entries.
   static Persist entryAfter(RecoveredLog recovered, StoreIdentity identity, List<String> peerUrls)
       throws DataFailure {
     if (recovered.last().equals(EntryId.NONE)) {

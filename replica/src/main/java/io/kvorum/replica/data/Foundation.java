@@ -18,11 +18,11 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 
-/// What a new data directory is created from: the ids of the member and its cluster, and the
-/// members of the cluster (spec/operations.md §5.1).
+/// The information needed to initialize a new data directory: the member ID, the cluster ID and the
+/// member list (spec/operations.md §5.1).
 ///
-/// @param members for a founder, the members of the first configuration; for a joiner, the peers
-///   that it connects to until the leader has sent it the state
+/// @param members for an initial member, the initial configuration; for a joining member, the peers
+///   to connect to until the leader sends it a snapshot
 public record Foundation(long clusterId, MemberId self, List<Member> members, Kind kind) {
   private static final EntryId FOUNDING = new EntryId(1, 1);
 
@@ -32,10 +32,9 @@ public record Foundation(long clusterId, MemberId self, List<Member> members, Ki
 
   /// How a member comes to its cluster.
   public enum Kind {
-    /// The member is one of the first, which all start from the same state.
+    /// An initial member of a new cluster. All initial members start from the same state.
     FOUNDER,
-    /// The member was added to a running cluster. It starts with an empty state, and gets its data
-    /// from the leader.
+    /// A member added to a running cluster. It starts empty and receives its data from the leader.
     JOINER
   }
 
@@ -71,11 +70,11 @@ public record Foundation(long clusterId, MemberId self, List<Member> members, Ki
         .orElseThrow(() -> new IllegalStateException("the initial cluster was not checked"));
   }
 
-  /// Creates the log and the store durably.
+  /// Durably creates the log and the store.
   ///
-  /// Every founder starts from the same state: that of a snapshot at index 1 in term 1, which holds
-  /// only the configuration (raft-M14). A member that joins later starts with an empty state, and
-  /// gets a snapshot from the leader.
+  /// Every initial member starts from the same state: a snapshot at index 1, term 1 that contains
+  /// only the configuration (raft-M14). A joining member starts empty and receives a snapshot from
+  /// the leader.
   void fill(DataDirectory directory, StoreOptions storeOptions, LogOptions logOptions)
       throws IOException {
     SnapshotMarker start =
@@ -85,7 +84,7 @@ public record Foundation(long clusterId, MemberId self, List<Member> members, Ki
         };
     SegmentedLog.create(
         DirectoryFiles.at(directory.wal()), directory.identity().ofLog(), logOptions, start);
-    // This store is closed at once; the thread `apply` later gets one of its own.
+    // This store is closed right away; the `apply` thread opens its own later.
     try (MvccStore store =
         MvccStore.open(directory.database(), storeOptions.withRecentRecordsBytes(0))) {
       ApplyBatch batch = store.newBatch();

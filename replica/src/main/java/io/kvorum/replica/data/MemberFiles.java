@@ -27,13 +27,12 @@ import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// The open files of a member, which are consistent with each other: the data directory, the state
-/// and the log.
+/// A member's open, mutually consistent storage: the data directory, the store and the log.
 ///
-/// @param knownPeers records which store belongs to which member
-/// @param snapshots takes snapshots of the store, and installs those that were received
+/// @param knownPeers maps members to their stores
+/// @param snapshots creates and installs store snapshots
 /// @param configuration the configuration at the store's applied index
-/// @param recovery the open log, which the Raft node owns once it runs
+/// @param recovery the open log, owned by the Raft node once it starts
 public record MemberFiles(
     DataDirectory directory,
     KnownPeers knownPeers,
@@ -99,8 +98,8 @@ public record MemberFiles(
     }
   }
 
-  /// Makes this member the only one of its cluster, by an entry in its log. The store and the log
-  /// are opened for this alone, and closed again.
+  /// Appends a log entry that makes this member the only one in its cluster. Opens the store and
+  /// the log just for this purpose and closes them again.
   private static void force(DataDirectory directory, Options options, StoreOptions storeOptions)
       throws IOException, DataFailure {
     SnapshotFiles received = SnapshotFiles.open(directory);
@@ -159,12 +158,12 @@ public record MemberFiles(
         facts.version().flatMap(stored -> ApiVersion.of(stored.getClusterVersion()));
     if (reached.filter(version -> version.compareTo(own) > 0).isPresent()) {
       throw new DataFailure(
-          "cluster cannot be downgraded: it has reached version %s, this member speaks %s"
+          "cluster cannot be downgraded: it has reached version %s, this member supports %s"
               .formatted(reached.get(), own));
     }
   }
 
-  /// Identifies the member, its store and this boot to the peers.
+  /// Returns the identity presented to peers: the member, its store and the boot epoch.
   public PeerIdentity identity() {
     StoreIdentity identity = directory.identity();
     return new PeerIdentity(
@@ -175,28 +174,28 @@ public record MemberFiles(
         ClusterState.backupFingerprint(store::meta));
   }
 
-  /// The member that these files belong to.
+  /// Returns this member's ID.
   public MemberId self() {
     return directory.identity().memberId();
   }
 
-  /// A directory for files that this process needs only for a while. It is emptied at each start.
+  /// Returns the directory for temporary files, which is cleared at startup.
   public Path temporary() {
     return directory.temporary();
   }
 
-  /// Returns whether no process has run on these files before.
+  /// Returns whether this is the first start with this data directory.
   public boolean isFirstBoot() {
     return recovery.recovered().bootEpoch() == 1;
   }
 
-  /// The last entry that the store has applied, and the configuration at that entry.
+  /// Returns the last applied entry and the configuration at that entry.
   public AppliedState applied() {
     return new AppliedState(new EntryId(store.appliedTerm(), store.appliedIndex()), configuration);
   }
 
-  /// Closes the log, the store and the lock. If a Raft node was running, it must have ended; it has
-  /// then already closed the log.
+  /// Closes the log and the store, and releases the lock. Any Raft node must have stopped, in which
+  /// case it has already closed the log.
   @Override
   public void close() throws IOException {
     try (directory;
@@ -209,7 +208,7 @@ public record MemberFiles(
     try {
       directory.close();
     } catch (IOException e) {
-      // The lock is released when the process ends, at the latest.
+      // The lock is released at process exit anyway.
     }
   }
 }

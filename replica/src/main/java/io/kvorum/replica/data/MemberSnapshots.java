@@ -12,11 +12,10 @@ import io.kvorum.raft.snapshot.SnapshotReceiver;
 import io.kvorum.raft.snapshot.SnapshotSender;
 import java.util.function.LongSupplier;
 
-/// Sends snapshots to members that lag behind, and receives them from other members.
+/// Sends snapshots to lagging members and receives snapshots from peers.
 public final class MemberSnapshots implements AutoCloseable {
-  /// How many applied entries Raft keeps for slow followers by default. It also limits their bytes.
-  /// If the settings ask for more entries than this, the log keeps them on disk, whatever their
-  /// size.
+  /// The default number of applied entries that Raft retains for slow followers, subject to a byte
+  /// limit. If more are configured, the log retains them on disk regardless of their size.
   private static final long IN_MEMORY_ENTRIES = RaftOptions.defaults().tail().entries();
 
   private final StoreSnapshots snapshots;
@@ -27,8 +26,8 @@ public final class MemberSnapshots implements AutoCloseable {
   private final SnapshotSender sender;
   private final SnapshotReceiver receiver;
 
-  /// @param catchUpEntries entries of the log that are kept for slow followers
-  /// @param network carries snapshots to the peers
+  /// @param catchUpEntries the number of log entries to retain for slow followers
+  /// @param network the snapshot transport
   public MemberSnapshots(
       MemberFiles files,
       long catchUpEntries,
@@ -59,14 +58,13 @@ public final class MemberSnapshots implements AutoCloseable {
     return sender;
   }
 
-  /// Receives the snapshots that peers send.
+  /// Returns the receiver for incoming snapshots.
   public SnapshotInbox inbox() {
     return receiver;
   }
 
-  /// Lets Raft drop the log up to `index`, since the store holds that state durably. Entries stay
-  /// if a snapshot that is being sent needs them to continue, or if they are kept for slow
-  /// followers.
+  /// Allows Raft to discard the log up to `index`, which is now durable in the store. Entries are
+  /// retained if an outgoing snapshot has pinned them or slow followers may need them.
   public void stateDurable(long index) {
     long droppable = Math.min(index, outgoing.pinnedIndex());
     if (catchUpEntries > IN_MEMORY_ENTRIES) {
@@ -76,7 +74,7 @@ public final class MemberSnapshots implements AutoCloseable {
     snapshots.stateDurable(index);
   }
 
-  /// Ends the transfers in progress.
+  /// Aborts in-flight transfers.
   @Override
   public void close() {
     try (receiver) {

@@ -12,17 +12,17 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.Stream;
 
-/// The place where a restore creates the files of a member. They get their final name with a single
-/// rename, when they are complete, so no member ever starts with a part of a backup (decision 33).
+/// The staging area for a restore. The member's files are moved into place with a single rename
+/// once complete, so a member never starts from a partial restore (decision 33).
 ///
 /// ```
-/// <data-dir>/restoring/LOCK       locked while the restore runs
-/// <data-dir>/restoring/mark       a random text
+/// <data-dir>/restoring/LOCK       held for the duration of the restore
+/// <data-dir>/restoring/mark       a random ID
 /// <data-dir>/restoring/new/       a data directory, whose `member` is moved to <data-dir>
-/// <wal-dir>/restoring             the same text: the log directory belongs to this restore
+/// <wal-dir>/restoring             the same ID, which ties the log directory to this restore
 /// ```
 ///
-/// Closing it deletes what is not complete. After a kill, the next restore does that.
+/// Closing it deletes an incomplete restore. If the process is killed, the next restore cleans up.
 public final class RestoreFolder implements AutoCloseable {
   static final String NAME = "restoring";
 
@@ -42,11 +42,11 @@ public final class RestoreFolder implements AutoCloseable {
     this.isNew = isNew;
   }
 
-  /// Prepares a data directory, which must be empty or missing, and deletes what an interrupted
-  /// restore has left there.
+  /// Prepares a data directory, which must be empty or absent, and cleans up after any interrupted
+  /// restore.
   ///
-  /// @param logDirectory the directory of the log, if it is not inside the data directory
-  /// @throws DataFailure if a directory is in use; the message is etcd's
+  /// @param logDirectory the log directory, if it is outside the data directory
+  /// @throws DataFailure with etcd's message, if a directory is in use
   public static RestoreFolder open(Path dataDirectory, Optional<Path> logDirectory)
       throws IOException, DataFailure {
     Path folder = dataDirectory.resolve(NAME);
@@ -71,7 +71,7 @@ public final class RestoreFolder implements AutoCloseable {
     }
   }
 
-  /// Whether a directory has no entries but these and `lost+found`.
+  /// Returns whether a directory contains nothing but `names` and `lost+found`.
   private static boolean contains(Path directory, List<String> names) {
     try (Stream<Path> entries = Files.list(directory)) {
       return entries
@@ -82,8 +82,8 @@ public final class RestoreFolder implements AutoCloseable {
     }
   }
 
-  /// Whether a log directory is missing or empty, or was left by the restore that this folder is
-  /// from.
+  /// Returns whether a log directory is absent, empty, or left over from the same restore as
+  /// `folder`.
   private static boolean isFree(Path logDirectory, Path folder) throws IOException {
     Path mark = folder.resolve(MARK);
     Path copy = logDirectory.resolve(NAME);
@@ -94,20 +94,20 @@ public final class RestoreFolder implements AutoCloseable {
             && Files.readString(mark).equals(Files.readString(copy)));
   }
 
-  /// The data directory that the restore has to fill.
+  /// Returns the staged data directory for the restore to populate.
   public Path unfinished() {
     return dataDirectory.resolve(NAME).resolve("new");
   }
 
-  /// Marks the new log directory as a part of this restore. Call it before anything else is written
-  /// there.
+  /// Marks the new log directory as belonging to this restore. Must be called before anything else
+  /// is written to it.
   public void claimLog() throws IOException {
     if (logDirectory.isPresent()) {
       Files.copy(dataDirectory.resolve(NAME).resolve(MARK), logDirectory.get().resolve(NAME));
     }
   }
 
-  /// Puts the complete and durable member into its place. From now on it can start.
+  /// Moves the complete, durable member directory into place. The member can start after this.
   public void complete() throws IOException {
     Files.move(
         unfinished().resolve(DataDirectory.MEMBER),

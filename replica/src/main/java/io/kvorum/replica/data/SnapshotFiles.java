@@ -10,8 +10,8 @@ import java.util.List;
 
 /// Replaces the state database with received snapshots (decision 10).
 ///
-/// A single rename makes a snapshot the current state. The database that it replaces is deleted
-/// when nobody reads it any more, or at the next start.
+/// A single rename makes a snapshot the current state. The old database is deleted once it has no
+/// more readers, or at the next startup.
 public final class SnapshotFiles {
   private final DataDirectory directory;
   private final SnapshotFolder folder;
@@ -21,7 +21,7 @@ public final class SnapshotFiles {
     this.folder = folder;
   }
 
-  /// Opens the directory of snapshots, and removes those that an earlier process has not finished.
+  /// Opens the snapshot directory and deletes incomplete snapshots left by an earlier process.
   public static SnapshotFiles open(DataDirectory directory) throws IOException {
     return new SnapshotFiles(directory, SnapshotFolder.open(directory.snapshots()));
   }
@@ -30,12 +30,12 @@ public final class SnapshotFiles {
     return folder;
   }
 
-  /// Returns the complete snapshots of a later state than this one, ordered by index.
+  /// Returns the complete snapshots newer than `appliedIndex`, ordered by index.
   List<EntryId> receivedAfter(long appliedIndex) throws IOException {
     return folder.received().stream().filter(last -> last.index() > appliedIndex).toList();
   }
 
-  /// Makes a complete snapshot the current state, durably, and returns the path of its database.
+  /// Durably makes a complete snapshot the current state, and returns its database path.
   Path moveIntoPlace(EntryId last) throws IOException {
     Path received =
         folder
@@ -48,8 +48,8 @@ public final class SnapshotFiles {
     return database;
   }
 
-  /// Deletes every database but the current one. Call it once that and the log are known to fit
-  /// together.
+  /// Deletes all databases except the current one. Call only after verifying that it is consistent
+  /// with the log.
   void deleteLeftovers() throws IOException {
     folder.deleteReceivedUpTo(Long.MAX_VALUE);
     List<Path> databases = directory.databases();

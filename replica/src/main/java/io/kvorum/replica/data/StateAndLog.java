@@ -17,15 +17,15 @@ import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// The open store and log of a member. They fit together: no entry is missing between the last one
-/// that the store has applied and the first one in the log.
+/// A member's open store and log, with no gap between the store's applied index and the first entry
+/// in the log.
 public record StateAndLog(MvccStore store, Recovery recovery) implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(StateAndLog.class);
   private static final Executor OWN_THREAD =
       task -> Thread.ofPlatform().name("open-state").start(task);
 
-  /// Opens the store and the log at the same time. If entries are missing between them, an earlier
-  /// process has recorded a received snapshot in the log, but ended before it was installed. It is
+  /// Opens the store and the log concurrently. A gap between them means that an earlier process
+  /// recorded a received snapshot in the log but exited before installing it, so that snapshot is
   /// installed first.
   public static StateAndLog open(
       DataDirectory directory,
@@ -70,7 +70,7 @@ public record StateAndLog(MvccStore store, Recovery recovery) implements AutoClo
     }
   }
 
-  /// Waits until the store is open, or throws the failure that prevented it.
+  /// Waits for the store to open, rethrowing any failure.
   private static MvccStore opened(CompletableFuture<MvccStore> opening) {
     try {
       return opening.join();
@@ -82,7 +82,7 @@ public record StateAndLog(MvccStore store, Recovery recovery) implements AutoClo
     }
   }
 
-  /// Returns the log if it begins right after this entry; empty otherwise.
+  /// Opens the log if it starts immediately after `last`; otherwise returns empty.
   private static Optional<Recovery> openLogAfter(
       DataDirectory directory, LogOptions logOptions, EntryId last) throws IOException {
     try {
@@ -96,7 +96,7 @@ public record StateAndLog(MvccStore store, Recovery recovery) implements AutoClo
       log.atWarn()
           .addKeyValue("entry", last)
           .setCause(refused)
-          .log("snapshot does not fit the log");
+          .log("snapshot does not match the log");
       return Optional.empty();
     }
   }

@@ -17,7 +17,7 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.zip.CRC32C;
 
-/// The content of the file `identity`, which says to which member a data directory belongs.
+/// The contents of the `identity` file, which ties a data directory to a member.
 ///
 /// ```
 /// format=1
@@ -38,7 +38,7 @@ public record StoreIdentity(long clusterId, MemberId memberId, UUID storeUuid, S
 
   /// Whether the log and the database are complete.
   public enum State {
-    /// The log and the database are being created, so their content does not count yet.
+    /// The log and the database are still being created and are not valid yet.
     FOUNDING("founding"),
     /// Both exist and hold acknowledged data.
     MEMBER("member");
@@ -58,9 +58,9 @@ public record StoreIdentity(long clusterId, MemberId memberId, UUID storeUuid, S
     return new LogIdentity(clusterId, memberId, storeUuid);
   }
 
-  /// Reads the file; empty if there is none.
+  /// Reads the file, or returns empty if it does not exist.
   ///
-  /// @throws DataFailure if it is damaged or of a newer format
+  /// @throws DataFailure if it is corrupt or has a newer format
   public static Optional<StoreIdentity> read(Path file) throws IOException, DataFailure {
     if (!Files.exists(file)) {
       return Optional.empty();
@@ -83,8 +83,8 @@ public record StoreIdentity(long clusterId, MemberId memberId, UUID storeUuid, S
     }
   }
 
-  /// Refuses a file of another format. The format is the first line and is checked before anything
-  /// else, so a newer version may change everything after it.
+  /// Rejects an unsupported format. The format line comes first and is checked first, so later
+  /// versions are free to change the rest.
   private static void refuseNewerFormat(Path file, String text) throws DataFailure {
     String first = text.lines().findFirst().orElse("");
     if (!first.startsWith("format=")) {
@@ -125,8 +125,8 @@ public record StoreIdentity(long clusterId, MemberId memberId, UUID storeUuid, S
     return body + "crc32c=" + checksumOf(body + "crc32c=") + "\n";
   }
 
-  /// Replaces the file in `directory` durably: it writes and syncs a temporary file, renames that,
-  /// and syncs the directory.
+  /// Atomically and durably replaces the file in `directory`: writes and fsyncs a temporary file,
+  /// renames it, and fsyncs the directory.
   void writeInto(Path directory) throws IOException {
     Path file = directory.resolve(FILE_NAME);
     Path aside = directory.resolve(FILE_NAME + ".tmp");

@@ -16,8 +16,8 @@ import java.nio.file.Path;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Takes snapshots of a running store, and replaces its state with snapshots from other members.
-/// Safe for any thread.
+/// Creates snapshots of a live store and installs snapshots received from other members.
+/// Thread-safe.
 public final class StoreSnapshots implements SnapshotStore {
   private static final Logger log = LoggerFactory.getLogger(StoreSnapshots.class);
 
@@ -31,7 +31,7 @@ public final class StoreSnapshots implements SnapshotStore {
     this.directory = directory;
   }
 
-  /// The directory of snapshots that are sent or received.
+  /// Returns the directory for inbound and outbound snapshots.
   public SnapshotFolder folder() {
     return files.folder();
   }
@@ -65,7 +65,8 @@ public final class StoreSnapshots implements SnapshotStore {
       throw new IOException("the snapshot cannot be used: " + e.getMessage(), e);
     }
     if (!found.equals(marker)) {
-      throw new IOException("the snapshot is %s and was said to be %s".formatted(found, marker));
+      throw new IOException(
+          "snapshot marker mismatch: found %s, expected %s".formatted(found, marker));
     }
   }
 
@@ -105,12 +106,12 @@ public final class StoreSnapshots implements SnapshotStore {
     try {
       SnapshotFolder.deleteTree(replaced);
     } catch (IOException e) {
-      log.atWarn().setCause(e).log("cannot delete the state that a snapshot has replaced");
+      log.atWarn().setCause(e).log("failed to delete the database replaced by a snapshot");
     }
   }
 
-  /// Deletes received snapshots up to `index`. The store holds that state durably, so they are no
-  /// longer needed.
+  /// Deletes received snapshots up to `index`, which are obsolete now that the store holds that
+  /// state durably.
   public void stateDurable(long index) {
     try {
       files.folder().deleteReceivedUpTo(index);

@@ -12,14 +12,13 @@ import io.kvorum.proto.etcd.RangeRequest;
 import io.kvorum.proto.etcd.RangeResponse;
 import java.io.IOException;
 
-/// Translates range requests of the API into queries of the store, and pairs of the store into
-/// messages of the API.
+/// Converts API range requests to store queries, and store key-values to API messages.
 public final class ApiRanges {
   private ApiRanges() {}
 
-  /// Returns the query for a range request, without its revision. An unknown order or target counts
-  /// as none. Requests with unknown values are refused before they are proposed, but every command
-  /// in the log must have a meaning.
+  /// Returns the query for a range request, ignoring its revision. An unknown sort order or target
+  /// is treated as unset: such requests are rejected before they are proposed, but every command in
+  /// the log must still have defined behavior.
   public static RangeQuery query(RangeRequest request) {
     return new RangeQuery(
         KeyRange.of(request.getKey(), request.getRangeEnd()),
@@ -33,7 +32,7 @@ public final class ApiRanges {
         projection(request));
   }
 
-  /// Returns the API's response for a range, without its header.
+  /// Converts a range result to an API response without a header.
   public static RangeResponse.Builder answer(RangeResult result) {
     RangeResponse.Builder response =
         RangeResponse.newBuilder().setMore(result.more()).setCount(result.count());
@@ -43,7 +42,7 @@ public final class ApiRanges {
     return response;
   }
 
-  /// Returns the API's message for a pair. It shares the bytes of the pair.
+  /// Converts a key-value to its API message without copying its bytes.
   public static io.kvorum.proto.mvcc.KeyValue pair(KeyValue pair) {
     return io.kvorum.proto.mvcc.KeyValue.newBuilder()
         .setKey(pair.key())

@@ -28,18 +28,18 @@ import java.util.TreeMap;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/// Evaluates any number of range compares in one pass over the union of their ranges, in O((keys +
-/// compares) log compares) time and with one chunk of keys in memory.
+/// Evaluates any number of range compares in a single pass over the union of their ranges, in
+/// O((keys + compares) log compares) time and with one chunk of keys in memory.
 ///
 /// A compare is active from the first key in its range until it fails or its range ends. Active
-/// compares are grouped by target and operator, and sorted by operand within a group. If a key
-/// fails any compare of a group, it fails the one with the lowest operand, the highest operand, or
-/// (for `NOT_EQUAL`) the operand that equals its own field. So only those three are tested.
+/// compares are grouped by target and operator, and sorted by operand within a group. A key that
+/// fails any compare in a group also fails the one with the lowest operand, the highest operand, or
+/// (for `NOT_EQUAL`) the operand equal to the key's field, so only those three need to be tested.
 final class CompareSweep {
   private static final int CHUNK_KEYS = 256;
   private static final long CHUNK_BYTES = 256 << 10;
 
-  /// Orders the ends of ranges. An absent end is unbounded.
+  /// Orders range ends, treating an absent end as unbounded.
   private static final Comparator<Optional<ByteString>> END_ORDER =
       Comparator.comparing(end -> end.orElse(null), Comparator.nullsLast(KEY_ORDER));
 
@@ -58,10 +58,10 @@ final class CompareSweep {
 
   private record Group(CompareTarget target, CompareResult operator) {}
 
-  /// The active compares of a group that share an operand, and therefore their outcome.
+  /// The active compares in a group that have the same operand, and therefore the same result.
   private record Bucket(Compare sample, Set<Compare> compares) {}
 
-  /// The number or the value that a compare looks at.
+  /// The numeric or byte-string operand of a compare.
   private record Operand(long number, ByteString value) implements Comparable<Operand> {
     static Operand of(Compare compare) {
       return of(
@@ -93,8 +93,8 @@ final class CompareSweep {
     }
   }
 
-  /// Returns the compares that do not hold, as a set that tests for identity. A range without keys
-  /// counts as one missing key.
+  /// Returns the failed compares as an identity set. An empty range is treated as a single missing
+  /// key.
   static Set<Compare> failing(
       List<Compare> compares, Function<RangeQuery, RangeCursor> cursors, Runnable betweenChunks) {
     CompareSweep sweep = new CompareSweep();
@@ -119,7 +119,7 @@ final class CompareSweep {
     return sweep.failed;
   }
 
-  /// @param waiting the compares on the cursor's range, sorted by start
+  /// @param waiting the compares within the cursor's range, sorted by start key
   private void scan(RangeCursor cursor, Deque<Ranged> waiting, Runnable betweenChunks) {
     while (!cursor.isExhausted() && !(waiting.isEmpty() && active.isEmpty())) {
       betweenChunks.run();
@@ -184,7 +184,7 @@ final class CompareSweep {
     }
   }
 
-  /// Records the compares of the bucket as failed if the key does not satisfy them.
+  /// Marks the bucket's compares as failed if the key does not satisfy them.
   private boolean fails(@Nullable Bucket bucket, KeyValue stored) {
     if (bucket == null || GuardRule.holds(bucket.sample(), stored)) {
       return false;

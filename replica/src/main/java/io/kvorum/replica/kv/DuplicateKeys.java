@@ -12,24 +12,23 @@ import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.TreeSet;
 
-/// Checks that a transaction does not change a key twice (spec/api.md §3.2).
+/// Detects transactions that modify the same key twice (spec/api.md §3.2).
 ///
-/// Within one list of operations, with everything nested below it:
-/// - two puts of one key conflict, unless one is in the success and the other in the failure branch
-///   of the same nested transaction, of which only one runs;
-/// - a put and a delete that covers its key conflict if either stands in the list itself; if both
+/// Within one operation list, including its nested transactions:
+/// - two puts of the same key conflict, unless they are in opposite branches of the same nested
+///   transaction;
+/// - a put conflicts with a delete that covers its key if either is directly in the list; if they
 ///   are nested in different operations, only if the delete comes first;
 /// - deletes never conflict with each other.
 ///
-/// The two branches of the outermost transaction are checked separately. A delete without an end
-/// covers all keys from its start on (etcd does not check these deletes).
+/// The two branches of the top-level transaction are checked independently. An open-ended delete
+/// covers every key from its start key (etcd does not check such deletes).
 ///
-/// The [Footprint] of a list is computed from the footprints of its nested lists. The smaller
-/// footprint is always merged into the larger one, so the cost is O(n log² n) for n operations,
-/// however they are nested.
+/// A list's [Footprint] is computed from those of its nested lists. Merging the smaller into the
+/// larger bounds the cost at O(n log² n) for n operations, regardless of nesting.
 final class DuplicateKeys {
 
-  /// The keys that one list puts and deletes, nested operations included.
+  /// The keys that an operation list puts and deletes, including nested operations.
   private record Footprint(NavigableSet<ByteString> puts, KeySpans deletes) {
     static Footprint empty() {
       return new Footprint(new TreeSet<>(KEY_ORDER), new KeySpans());
@@ -38,14 +37,14 @@ final class DuplicateKeys {
 
   private DuplicateKeys() {}
 
-  /// Tells whether the transaction changes a key twice. The caller must have checked its depth,
-  /// because this method recurses ([RequestChecks#MAX_TXN_LEVELS]).
+  /// Returns whether the transaction modifies a key twice. This method recurses, so the caller must
+  /// have checked the nesting depth ([RequestChecks#MAX_TXN_LEVELS]).
   static boolean in(TxnRequest transaction) {
     return footprint(transaction.getSuccessList()).isEmpty()
         || footprint(transaction.getFailureList()).isEmpty();
   }
 
-  /// Returns the footprint of one list, or nothing if the list contains a conflict.
+  /// Returns the write set of a list, or empty if the list contains a conflict.
   private static Optional<Footprint> footprint(List<RequestOp> operations) {
     Footprint whole = Footprint.empty();
     for (RequestOp operation : operations) {
@@ -86,8 +85,8 @@ final class DuplicateKeys {
     return Optional.of(union(before, union(success.get(), failure.get())));
   }
 
-  /// Tells whether a put of a nested branch conflicts with a delete of the list itself or with a
-  /// change by an earlier nested transaction.
+  /// Returns whether a put in a nested branch conflicts with a delete in the enclosing list or with
+  /// a write by an earlier nested transaction.
   private static boolean conflict(Footprint before, Footprint branch) {
     return before.deletes.containsAnyOf(branch.puts) || haveCommonKey(before.puts, branch.puts);
   }
@@ -98,8 +97,7 @@ final class DuplicateKeys {
         : b.stream().anyMatch(a::contains);
   }
 
-  /// Merges two footprints. It modifies and reuses the larger set of puts and the larger set of
-  /// deletes.
+  /// Merges two write sets in place, reusing the larger put set and the larger delete set.
   private static Footprint union(Footprint a, Footprint b) {
     return new Footprint(
         a.puts.size() >= b.puts.size() ? merged(a.puts, b.puts) : merged(b.puts, a.puts),

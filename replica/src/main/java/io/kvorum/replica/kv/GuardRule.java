@@ -7,14 +7,14 @@ import io.kvorum.mvcc.KeyValue;
 import io.kvorum.proto.etcd.Compare;
 import io.kvorum.proto.etcd.Compare.CompareTarget;
 
-/// Evaluates one guard of a transaction for one pair (etcd API: Compare). Members use it while they
-/// apply transactions. The services use it for transactions that only read.
+/// Evaluates a transaction compare against a single key-value (etcd API: Compare). Used both at
+/// apply time and for read-only transactions.
 public final class GuardRule {
   private GuardRule() {}
 
-  /// Whether the stored pair satisfies the guard. If the guard gives a value of another kind than
-  /// its target, it compares with 0 or an empty value. An unknown target counts as equal, and an
-  /// unknown operator always holds.
+  /// Returns whether the stored key-value satisfies the compare. If the operand does not match the
+  /// target, 0 or an empty value is used. An unknown target compares as equal, and an unknown
+  /// operator always succeeds.
   public static boolean holds(Compare guard, KeyValue stored) {
     int order =
         switch (guard.getTarget()) {
@@ -28,8 +28,8 @@ public final class GuardRule {
     return holds(guard, order);
   }
 
-  /// Whether the guard holds for a key that does not exist. All numbers of such a key count as 0. A
-  /// guard on its value never holds, not even `NOT_EQUAL`.
+  /// Returns whether the compare succeeds for a missing key. All numeric fields are treated as 0,
+  /// and a value compare always fails, even with `NOT_EQUAL`.
   public static boolean holdsForMissing(Compare guard) {
     return guard.getTarget() != CompareTarget.VALUE
         && holds(guard, new KeyValue(guard.getKey(), ByteString.EMPTY, 0, 0, 0, 0));

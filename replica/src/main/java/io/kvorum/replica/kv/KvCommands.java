@@ -22,10 +22,10 @@ import io.kvorum.replica.command.Rejection;
 import io.kvorum.replica.command.Rejection.RevisionBounds;
 import java.util.Optional;
 
-/// Executes puts, deletes and compactions (spec/api.md §3.1). Puts and deletes may also be
-/// operations of a transaction.
+/// Executes puts, deletes and compactions (spec/api.md §3.1). Puts and deletes can be standalone or
+/// part of a transaction.
 ///
-/// Owned by the thread `apply`.
+/// Confined to the `apply` thread.
 public final class KvCommands {
   private final Leases leases;
 
@@ -52,7 +52,7 @@ public final class KvCommands {
     return new ApplyResult.Applied(response.build(), txn.end(), late.all());
   }
 
-  /// Raises the compacted revision. Each member deletes the compacted data later, in the
+  /// Advances the compacted revision. Each member deletes the compacted data later, in the
   /// background.
   public static ApplyResult compact(CompactionRequest request, Execution execution) {
     long revision = request.getRevision();
@@ -69,8 +69,8 @@ public final class KvCommands {
     };
   }
 
-  /// Refuses a put if its lease does not exist, or if it is to keep the value or lease of a key
-  /// that does not exist in `txn`.
+  /// Rejects a put whose lease does not exist, or that sets `ignore_value` or `ignore_lease` for a
+  /// key that does not exist in `txn`.
   Optional<Rejection> check(PutRequest request, WriteTxn txn) {
     LeaseId lease = new LeaseId(request.getLease());
     if (request.getLease() != 0 && !leases.contains(lease)) {
@@ -82,8 +82,8 @@ public final class KvCommands {
         : Optional.empty();
   }
 
-  /// Executes a put. If it is to keep the value or lease of a key that an earlier operation of the
-  /// same transaction has deleted, it stores an empty value or no lease.
+  /// Executes a put. With `ignore_value` or `ignore_lease` on a key deleted earlier in the same
+  /// transaction, it stores an empty value or no lease, respectively.
   PutResponse.Builder put(PutRequest request, WriteTxn txn, LateReads late) {
     ByteString value = request.getValue();
     long lease = request.getLease();

@@ -17,7 +17,7 @@ import java.util.List;
 ///
 /// Owned by the thread `apply`.
 public final class LargeCommands {
-  /// Deleting this many keys takes about 20 ms.
+  /// The key count at which a command is considered large.
   private static final int MANY_KEYS = 4_096;
 
   private LargeCommands() {}
@@ -55,8 +55,8 @@ public final class LargeCommands {
     return !rangeEnd.isEmpty() && before.mayHold(KeyRange.of(key, rangeEnd), MANY_KEYS);
   }
 
-  /// Returns the leases that a command with the effect `ENDED_LEASES` names. It ends all of them,
-  /// except those that were revoked and granted again in the meantime.
+  /// Returns the leases listed in a command with the `ENDED_LEASES` effect. The command revokes all
+  /// of them, except those revoked and granted again in the meantime.
   public static List<LeaseId> endedBy(LogCommand command) {
     return command.hasLeaseRevoke()
         ? List.of(new LeaseId(command.getLeaseRevoke().getID()))

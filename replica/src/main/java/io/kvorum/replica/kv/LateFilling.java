@@ -8,13 +8,13 @@ import io.kvorum.proto.etcd.TxnResponse;
 import java.util.Map;
 import java.util.Optional;
 
-/// Completes a response with the results of its [ApplyResult.LateRead]s. Each object completes one
-/// response, whose operations must be passed in order.
+/// Merges the results of [ApplyResult.LateRead]s into a response. Each instance handles a single
+/// response, whose operations must be visited in order.
 public final class LateFilling {
   private final Map<Integer, RangeResponse> found;
   private int operation;
 
-  /// @param found the results by the number of their operation, as in [ApplyResult.LateRead]
+  /// @param found the results, keyed by operation index as defined by [ApplyResult.LateRead]
   public LateFilling(Map<Integer, RangeResponse> found) {
     this.found = found;
   }
@@ -31,8 +31,8 @@ public final class LateFilling {
         .orElse(response);
   }
 
-  /// Completes the response of a transaction. The recursion is limited, because the depth of the
-  /// request was checked.
+  /// Fills in a transaction response. Recursion is bounded because the request's nesting depth has
+  /// been validated.
   public TxnResponse into(TxnResponse response) {
     TxnResponse.Builder filled = response.toBuilder().clearResponses();
     response.getResponsesList().forEach(each -> filled.addResponses(into(each)));

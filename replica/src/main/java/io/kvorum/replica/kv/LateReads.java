@@ -12,14 +12,15 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/// Performs the reads of one command. It looks up small values immediately and postpones larger
-/// reads until the command is applied ([LateRead]). So the thread `apply` is not delayed, and a
-/// large answer takes no memory here. If no request waits for the answer, nothing is read.
+/// Performs the reads of one command. Small lookups run inline; larger reads are deferred until
+/// after the command is applied ([LateRead]), so that they neither stall the `apply` thread nor
+/// buffer a large response here. Reads are skipped entirely if no request is waiting for the
+/// response.
 ///
-/// Owned by the thread `apply`.
+/// Confined to the `apply` thread.
 final class LateReads {
-  /// The most key and value bytes that the result of a command holds. The first read that does not
-  /// fit is postponed, and so are all later ones.
+  /// The maximum key and value bytes held inline in a command's result. The first read that exceeds
+  /// it is deferred, as are all later ones.
   static final long MAX_BYTES_AT_ONCE = 64 << 10;
 
   private final WriteTxn txn;
@@ -33,7 +34,7 @@ final class LateReads {
     this.audience = audience;
   }
 
-  /// Reads a range for the current operation. Returns nothing if the read is postponed.
+  /// Reads a range for the current operation. Returns empty if the read is deferred.
   Optional<RangeResult> read(RangeQuery query, long revision) {
     if (audience == Execution.Audience.NOBODY) {
       return Optional.empty();
@@ -48,10 +49,10 @@ final class LateReads {
     return Optional.empty();
   }
 
-  /// Returns a pair that the current operation has replaced, for the answer. Returns nothing if the
-  /// pair has to be read again later.
+  /// Returns the key-value that the current operation overwrote, for use in the response. Returns
+  /// empty if it has to be reread later.
   ///
-  /// @param end the change that replaced the pair
+  /// @param end the revision of the overwriting change
   Optional<KeyValue> keep(Optional<KeyValue> replaced, Revision end) {
     if (audience == Execution.Audience.NOBODY || replaced.isEmpty()) {
       return Optional.empty();
@@ -64,13 +65,13 @@ final class LateReads {
     return Optional.empty();
   }
 
-  /// Counts a key-value, and returns whether the result may hold it.
+  /// Accounts for a key-value and returns whether it fits inline.
   private boolean fits(KeyValue kv) {
     bytesAtOnce += (long) kv.key().size() + kv.value().size();
     return bytesAtOnce <= MAX_BYTES_AT_ONCE;
   }
 
-  /// The current operation has ended. Further reads belong to the next one.
+  /// Advances to the next operation, which subsequent reads are attributed to.
   void operationEnded() {
     operation++;
   }

@@ -12,23 +12,21 @@ import io.kvorum.proto.etcd.TxnRequest;
 import java.util.List;
 import java.util.Optional;
 
-/// Validates requests without looking at the store. The checks have the same order as in etcd, so a
-/// request with several flaws gets the same error (spec/api.md §3.1, §3.2, §4.1 step 7). Rules that
-/// depend on the state of the store are checked when the command is applied. Sizes are checked by
-/// [RequestMarshaller] and `Proposals`.
+/// Performs stateless request validation. Checks run in the same order as in etcd, so a request
+/// with several violations gets the same error (spec/api.md §3.1, §3.2, §4.1 step 7). Rules that
+/// depend on the store are checked at apply time, and sizes by [RequestMarshaller] and `Proposals`.
 ///
-/// Pure, and safe for any thread.
+/// Immutable and thread-safe.
 public final class RequestChecks {
 
-  /// The deepest nesting of transactions that is accepted, the outermost included. It bounds the
-  /// recursion of all code that walks a transaction. With etcd's default of 128 operations per
-  /// list, the operation budget ends the nesting at the same depth. A larger `--max-txn-ops` does
-  /// not allow a deeper one.
+  /// The maximum transaction nesting depth, including the top level. Bounds the recursion of all
+  /// code that walks a transaction. etcd's default of 128 operations per list implies the same
+  /// depth; raising `--max-txn-ops` does not raise this limit.
   public static final int MAX_TXN_LEVELS = 129;
 
   private final int maxTxnOperations;
 
-  /// Creates checks that allow `maxTxnOperations` guards, and as many operations in each branch
+  /// Creates a validator that allows `maxTxnOperations` compares, and as many operations per branch
   /// (`--max-txn-ops`).
   public RequestChecks(int maxTxnOperations) {
     this.maxTxnOperations = maxTxnOperations;
@@ -45,8 +43,8 @@ public final class RequestChecks {
     return Optional.empty();
   }
 
-  /// Checks the request of a `RangeStream`, which supports neither revision filters nor an order
-  /// other than ascending by key.
+  /// Validates a `RangeStream` request, which supports only ascending key order and no revision
+  /// filters.
   public Optional<Flaw> checkStream(RangeRequest request) {
     Optional<Flaw> flaw = check(request);
     if (flaw.isPresent()) {
@@ -91,8 +89,8 @@ public final class RequestChecks {
     return DuplicateKeys.in(request) ? Optional.of(Flaw.DUPLICATE_KEY) : Optional.empty();
   }
 
-  /// Checks one transaction at any depth. Its longest list must fit into `budget`. The rest of the
-  /// budget is available to each transaction nested directly in it.
+  /// Validates a transaction at any depth. Its longest list must fit in `budget`, and each directly
+  /// nested transaction gets the remainder.
   private Optional<Flaw> check(TxnRequest request, int budget, int level) {
     int longest =
         Math.max(
@@ -131,20 +129,19 @@ public final class RequestChecks {
     return key.isEmpty() ? Optional.of(Flaw.EMPTY_KEY) : Optional.empty();
   }
 
-  /// Why a request is refused before it is proposed or read. [GrpcErrors] has the text for the
-  /// client.
+  /// The reason a request is invalid. [GrpcErrors] maps it to a status.
   public enum Flaw {
     EMPTY_KEY,
-    /// `ignore_value` together with a value.
+    /// `ignore_value` is set along with a value.
     VALUE_PROVIDED,
-    /// `ignore_lease` together with a lease.
+    /// `ignore_lease` is set along with a lease.
     LEASE_PROVIDED,
-    /// A transaction contains an empty `RequestOp`. etcd answers `key not found`.
+    /// A transaction contains an empty `RequestOp`. etcd returns `key not found`.
     NO_OPERATION,
     TOO_MANY_OPERATIONS,
     DUPLICATE_KEY,
     INVALID_SORT_OPTION,
-    /// A `RangeStream` request asks for an order other than ascending by key.
+    /// A `RangeStream` request specifies an order other than ascending by key.
     STREAM_WITH_SORT_ORDER,
     /// A `RangeStream` request has a revision filter.
     STREAM_WITH_REVISION_FILTER,

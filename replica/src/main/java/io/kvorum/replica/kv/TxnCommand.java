@@ -21,14 +21,14 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Optional;
 
-/// Executes transactions in three steps (spec/api.md §3.2): it chooses the operations that will
-/// run, checks them all, and runs them. After the checks nothing can fail, so a transaction never
-/// takes effect partially.
+/// Executes a transaction in three phases (spec/api.md §3.2): select the operations to run,
+/// validate them all, then run them. Nothing can fail after validation, so a transaction is never
+/// partially applied.
 ///
-/// Owned by the thread `apply`.
+/// Confined to the `apply` thread.
 public final class TxnCommand {
-  /// A put with `ignore_value` holds a copy of the stored value until its transaction ends. This
-  /// limits their total if there are several. It must be the same on all members.
+  /// A put with `ignore_value` holds a copy of the stored value until its transaction completes.
+  /// This caps the total size when there are several such puts. Must be identical on all members.
   private static final long MAX_KEPT_VALUE_BYTES = 16 << 20;
 
   private final KvCommands keys;
@@ -53,8 +53,8 @@ public final class TxnCommand {
     return new ApplyResult.Applied(response, txn.end(), late.all());
   }
 
-  /// Checks the operations that will run, in order, against the state before the transaction.
-  /// Operations of other branches are not checked.
+  /// Validates the selected operations, in order, against the state before the transaction.
+  /// Operations in other branches are not validated.
   private Optional<Rejection> check(TxnPath path, ApplyBatch batch, WriteTxn before) {
     for (RequestOp operation : path.operations()) {
       batch.pause();
@@ -87,8 +87,8 @@ public final class TxnCommand {
     return Optional.empty();
   }
 
-  /// Checks the revision of a range. Only 0 stands for the newest revision. A negative revision is
-  /// compared like any other.
+  /// Validates the revision of a range. Only 0 means the current revision; a negative revision gets
+  /// no special treatment.
   private static Optional<Rejection> checkRevision(long revision, ApplyBatch batch) {
     if (revision > batch.head()) {
       return Optional.of(
@@ -102,8 +102,8 @@ public final class TxnCommand {
     return Optional.empty();
   }
 
-  /// Runs the operations and builds the responses. The stack contains the response of every
-  /// transaction that has begun but not ended.
+  /// Runs the operations and builds the responses. The stack holds one response builder per open
+  /// transaction.
   private final class Run {
     private final WriteTxn txn;
     private final long headBefore;
@@ -167,8 +167,8 @@ public final class TxnCommand {
       return response.setHeader(innerHeader()).build();
     }
 
-    /// Returns a header that contains only the revision after the operation. That is the new
-    /// revision as soon as the transaction has changed something.
+    /// Returns a header containing only the revision after the operation, which is the new revision
+    /// once the transaction has made a change.
     private ResponseHeader innerHeader() {
       return ResponseHeader.newBuilder()
           .setRevision(txn.hasChanges() ? txn.revision() : headBefore)

@@ -18,10 +18,10 @@ import java.util.Set;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/// Evaluates the compares of one transaction against the state before it (spec/api.md §3.2).
+/// Evaluates a transaction's compares against the state before the transaction (spec/api.md §3.2).
 ///
-/// A compare on a single key is a point lookup. The first range compare that is needed triggers one
-/// [CompareSweep] for all of them, including those of nested transactions, so a transaction scans
+/// A single-key compare is a point lookup. The first range compare to be evaluated triggers one
+/// [CompareSweep] for all of them, including those in nested transactions, so a transaction scans
 /// each key at most once. Not thread-safe.
 public final class TxnCompares {
   private final TxnRequest txn;
@@ -30,8 +30,8 @@ public final class TxnCompares {
   private final Runnable betweenReads;
   private @Nullable Set<Compare> failedRanges; // null until the sweep has run
 
-  /// @param betweenReads called before each lookup and each chunk of a range, while no database
-  ///   cursor is open. It may throw to cancel the evaluation
+  /// @param betweenReads called before each lookup and each range chunk, while no iterator is open.
+  ///   It can throw to cancel the evaluation
   public TxnCompares(
       TxnRequest txn,
       Function<ByteString, Optional<KeyValue>> lookup,
@@ -43,16 +43,16 @@ public final class TxnCompares {
     this.betweenReads = betweenReads;
   }
 
-  /// Whether the compares of a read-only transaction hold in a pinned state.
+  /// Returns whether the compares of a read-only transaction succeed against a pinned state.
   ///
-  /// @param betweenReads as for the constructor
+  /// @param betweenReads see the constructor
   public static boolean holdAt(ReadPoint state, TxnRequest txn, Runnable betweenReads) {
     Function<ByteString, Optional<KeyValue>> lookup =
         key -> state.range(RangeQuery.all(KeyRange.single(key))).kvs().stream().findFirst();
     return new TxnCompares(txn, lookup, state::cursor, betweenReads).hold(txn.getCompareList());
   }
 
-  /// Whether all compares hold. They must belong to the transaction or to one nested in it.
+  /// Returns whether all compares succeed. They must belong to this transaction or a nested one.
   public boolean hold(List<Compare> compares) {
     for (Compare compare : compares) {
       if (!holds(compare)) {

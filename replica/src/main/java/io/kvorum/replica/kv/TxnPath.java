@@ -9,16 +9,16 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.function.Predicate;
 
-/// The operations that a transaction will run. The branches of all transactions, including nested
-/// ones, are chosen before any operation runs (spec/api.md §3.2).
+/// The operations that a transaction will run. All branches, including those of nested
+/// transactions, are selected before any operation runs (spec/api.md §3.2).
 ///
-/// @param succeeded whether the guards of the outermost transaction hold
+/// @param succeeded whether the compares of the outermost transaction succeeded
 public record TxnPath(boolean succeeded, List<Step> steps) {
   public TxnPath {
     steps = List.copyOf(steps);
   }
 
-  /// The puts, deletes and ranges, in order.
+  /// Returns the puts, deletes and ranges, in order.
   List<RequestOp> operations() {
     List<RequestOp> operations = new ArrayList<>(steps.size());
     for (Step step : steps) {
@@ -29,20 +29,20 @@ public record TxnPath(boolean succeeded, List<Step> steps) {
     return operations;
   }
 
-  /// One step of the execution.
+  /// An execution step.
   sealed interface Step {
-    /// Run a put, delete or range.
+    /// Runs a put, delete or range.
     record Operate(RequestOp operation) implements Step {}
 
-    /// Begin a nested transaction. `succeeded` tells whether its guards hold.
+    /// Enters a nested transaction. `succeeded` is the result of its compares.
     record Enter(boolean succeeded) implements Step {}
 
-    /// End the nested transaction that began last.
+    /// Exits the innermost nested transaction.
     record Leave() implements Step {}
   }
 
-  /// Chooses the branches. Clients decide how deep transactions are nested, so this method uses its
-  /// own stack instead of recursion.
+  /// Selects the branches. Uses an explicit stack rather than recursion because clients control the
+  /// nesting depth.
   static TxnPath choose(TxnRequest txn, TxnCompares guards) {
     boolean succeeded = guards.hold(txn.getCompareList());
     List<Step> steps = new ArrayList<>();
@@ -69,8 +69,8 @@ public record TxnPath(boolean succeeded, List<Step> steps) {
     }
   }
 
-  /// Whether any branch contains such an operation, including the branches of nested transactions.
-  /// It is not known yet which branches will run. This method does not recurse either.
+  /// Returns whether any branch, including nested ones, contains a matching operation, regardless
+  /// of which branches will run. Does not recurse.
   public static boolean mayRun(TxnRequest txn, Predicate<RequestOp> sought) {
     Deque<List<RequestOp>> open = new ArrayDeque<>();
     open.push(txn.getSuccessList());

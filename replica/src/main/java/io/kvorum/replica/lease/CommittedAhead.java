@@ -10,14 +10,15 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.SequencedMap;
 
-/// Tracks which leases the committed but unpublished entries may end, so that all other leases can
-/// be renewed without waiting for these entries (decision 19). Each entry is examined at most once.
+/// Tracks the leases that committed but unpublished entries may revoke, so that all other leases
+/// can be renewed without waiting for those entries (decision 19). Each entry is scanned at most
+/// once.
 ///
-/// Owned by the thread `apply`.
+/// Confined to the `apply` thread.
 public final class CommittedAhead {
   private final Leases leases;
 
-  /// The index of the last entry that ends each lease, in ascending order.
+  /// Maps each lease to the index of the last entry that revokes it, in ascending index order.
   private final SequencedMap<LeaseId, Long> ending = new LinkedHashMap<>();
 
   private long index;
@@ -26,12 +27,12 @@ public final class CommittedAhead {
     this.leases = leases;
   }
 
-  /// The index of the last entry that was examined or published.
+  /// Returns the index of the last scanned or published entry.
   public long index() {
     return index;
   }
 
-  /// Forgets the entries up to `published`, whose effects readers now see.
+  /// Discards the entries up to `published`, which are now visible to readers.
   public void advanceTo(long published) {
     index = Math.max(index, published);
     while (!ending.isEmpty() && ending.firstEntry().getValue() <= published) {
@@ -39,7 +40,7 @@ public final class CommittedAhead {
     }
   }
 
-  /// Examines further entries, in index order. It skips those that it has already examined.
+  /// Scans entries in index order, skipping those already scanned.
   public void look(List<Entry> entries) {
     for (Entry entry : after(index, entries)) {
       if (CommandTraits.of(CommandCodec.kindOf(entry.payload())).effect()
@@ -52,13 +53,13 @@ public final class CommittedAhead {
     }
   }
 
-  /// Returns the part of a list of consecutive entries that comes after `index`.
+  /// Returns the suffix of a list of consecutive entries that follows `index`.
   private static List<Entry> after(long index, List<Entry> entries) {
     long known = entries.isEmpty() ? 0 : index + 1 - entries.getFirst().index();
     return entries.subList(Math.clamp(known, 0, entries.size()), entries.size());
   }
 
-  /// Whether the lease exists and none of the examined entries ends it.
+  /// Returns whether the lease exists and no scanned entry revokes it.
   boolean staysAlive(LeaseId lease) {
     return leases.contains(lease) && !ending.containsKey(lease);
   }

@@ -24,22 +24,23 @@ import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
-/// Answers lease requests at any member. It asks the leader, which may be this member or another
-/// one, and asks again if the leader changes. A client therefore does not notice an election that
-/// ends within the timeout of its request.
+/// Serves lease requests on any member by forwarding them to the leader, local or remote, and
+/// retrying when the leader changes. An election that completes within the request timeout is
+/// therefore invisible to the client.
 ///
 /// ```
-/// start --> asked --answered, failed--> done
+/// start --> sent ---response, error--> done
 ///            ^ |                         ^
-///       tick | | no leader, no answer    | request timeout, stop
+///       tick | | no leader, no response  | request timeout, shutdown
 ///            | v                         |
 ///           parked ----------------------+
 /// ```
 ///
-/// The leader may get the same request twice, which does no harm. A request does not wait for a
-/// deposed leader, whose disk may be stalled: it is retried as soon as a successor is known.
+/// Requests are idempotent, so it is harmless if the leader receives one twice. A request does not
+/// wait for a deposed leader, whose disk may be stalled: it is retried as soon as a successor is
+/// known.
 ///
-/// Safe for any thread. Once a request has been started, only its event loop works on it.
+/// Thread-safe. Once started, a request is confined to its event loop.
 public final class ForwardingLessor implements Lessor, AutoCloseable {
   private final Lessor local;
 
@@ -50,8 +51,8 @@ public final class ForwardingLessor implements Lessor, AutoCloseable {
   private final Set<Request<?>> open = ConcurrentHashMap.newKeySet();
   private volatile boolean isClosed;
 
-  /// @param local answers while this member leads
-  /// @param status this member's status, as its Raft node last published it
+  /// @param local serves requests while this member is the leader
+  /// @param status supplies the Raft node's latest published status
   public ForwardingLessor(
       Lessor local,
       PeerCalls peers,
@@ -66,16 +67,16 @@ public final class ForwardingLessor implements Lessor, AutoCloseable {
     this.nanoClock = nanoClock;
   }
 
-  /// Limits the time that requests may take, and their number.
+  /// Timeouts and the concurrency limit for requests.
   ///
-  /// @param requestTimeout the time after which a request fails
-  /// @param attemptTimeout how long to wait for the answer of one member; longer than it takes to
+  /// @param requestTimeout the overall timeout of a request
+  /// @param attemptTimeout how long to wait for one member's response; longer than it takes to
   ///   revoke an expired lease
-  /// @param open how many requests may be under way; further ones fail with
+  /// @param open the maximum number of in-flight requests; excess ones fail with
   ///   [LeaseFailure#TOO_MANY_REQUESTS]
   public record Limits(Duration requestTimeout, Duration attemptTimeout, int open) {
-    /// Returns the defaults for this request timeout: an attempt may take a third of it, and 64 Ki
-    /// requests may be under way.
+    /// Returns the defaults for a request timeout: a third of it per attempt, and up to 65,536
+    /// in-flight requests.
     public static Limits of(Duration requestTimeout) {
       return new Limits(requestTimeout, Duration.ofMillis(requestTimeout.toMillis() / 3), 64 << 10);
     }
@@ -105,8 +106,8 @@ public final class ForwardingLessor implements Lessor, AutoCloseable {
                 PeerAnswer.TimeToLive::answer));
   }
 
-  /// Lists the leases that this member knows. It does not ask the leader, so new leases may be
-  /// missing.
+  /// Lists the leases known to this member. It does not query the leader, so recently granted
+  /// leases may be missing.
   @Override
   public void leases(Executor loop, Callback<List<ListedLease>> callback) {
     local.leases(loop, callback);
@@ -152,8 +153,7 @@ public final class ForwardingLessor implements Lessor, AutoCloseable {
     }
   }
 
-  /// Asks again for parked requests, and fails those that have reached the request timeout. Called
-  /// a few times per second.
+  /// Retries parked requests and fails those that have timed out. Called a few times per second.
   public void tick(long nowNanos) {
     RaftStatus now = status.get();
     LoopTasks tasks = new LoopTasks();
@@ -167,7 +167,7 @@ public final class ForwardingLessor implements Lessor, AutoCloseable {
     tasks.dispatch();
   }
 
-  /// Fails all requests that wait, and every later one.
+  /// Fails all pending and future requests.
   @Override
   public void close() {
     isClosed = true;
@@ -176,7 +176,7 @@ public final class ForwardingLessor implements Lessor, AutoCloseable {
     tasks.dispatch();
   }
 
-  /// A client's request. Every attempt to have it answered reports its outcome here.
+  /// A client request, which also serves as the callback for each of its attempts.
   private final class Request<T> implements Callback<T> {
     final Executor loop;
     final long startedNanos = nanoClock.getAsLong();

@@ -21,14 +21,14 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.Executor;
 
-/// Manages the leases during one term of this leader: it renews them, proposes to revoke those that
-/// have expired, and logs checkpoints of their remaining time for the next leader.
+/// Manages leases for one leadership term: renews them, proposes revoking expired ones, and
+/// checkpoints their remaining TTLs for the next leader.
 ///
-/// [LeaseKeeper] creates this object when the leader has applied the first entry of its term, and
-/// drops it when the leadership ends. Every command that is proposed here names the term. It has no
-/// effect if its entry belongs to a later term.
+/// [LeaseKeeper] creates an instance once the leader has applied the first entry of its term, and
+/// discards it when leadership is lost. Every command proposed here carries the term and is a no-op
+/// if it is committed in a later one.
 ///
-/// Owned by the thread `apply`.
+/// Confined to the `apply` thread.
 final class LeaderLeases {
   private final long term;
   private final LeaseDeadlines deadlines;
@@ -37,9 +37,9 @@ final class LeaderLeases {
   private final LessorLimits limits;
   private final Map<LeaseId, List<Waiting>> untilRevoked = new TreeMap<>();
   private final Map<LeaseId, List<Waiting>> untilCleared = new TreeMap<>();
-  private final List<RemainingTtl> clears = new ArrayList<>(); // not proposed yet
+  private final List<RemainingTtl> clears = new ArrayList<>(); // not yet proposed
 
-  /// @param apply runs a task on the thread `apply`
+  /// @param apply runs tasks on the `apply` thread
   LeaderLeases(
       long term,
       LeaseDeadlines deadlines,
@@ -53,7 +53,7 @@ final class LeaderLeases {
     this.limits = limits;
   }
 
-  /// A keep-alive whose answer depends on an entry that is not applied yet.
+  /// A keep-alive whose response depends on an entry that has not been applied yet.
   private record Waiting(Lessor.Callback<KeepAliveResult> callback, long sinceNanos) {}
 
   long term() {
@@ -64,8 +64,8 @@ final class LeaderLeases {
     return deadlines;
   }
 
-  /// Renews the lease. The answer comes at once, unless the lease has expired or its checkpoint
-  /// must be cleared first.
+  /// Renews the lease. Responds immediately unless the lease has expired or its checkpoint must be
+  /// cleared first.
   void keepAlive(LeaseId id, Lessor.Callback<KeepAliveResult> callback, long nowNanos) {
     switch (deadlines.renew(id, nowNanos)) {
       case Renewal.Renewed(var lease) ->
@@ -81,14 +81,14 @@ final class LeaderLeases {
     }
   }
 
-  /// Renews the lease without a response.
+  /// Renews the lease without responding.
   void extend(LeaseId id, long nowNanos) {
     if (deadlines.renew(id, nowNanos) instanceof Renewal.ClearFirst(var lease)) {
       clears.add(new RemainingTtl(lease.id(), lease.generation(), 0));
     }
   }
 
-  /// A lease was revoked. All keep-alives that wait for it are answered.
+  /// Completes all keep-alives waiting on a lease that has been revoked.
   void revoked(LeaseId id) {
     deadlines.revoked(id);
     for (Waiting waiting : take(untilRevoked, id)) {
@@ -99,7 +99,7 @@ final class LeaderLeases {
     }
   }
 
-  /// The checkpoint of a lease was cleared. The renewals that have waited for this are answered.
+  /// Completes the renewals that were waiting for the lease's checkpoint to be cleared.
   void cleared(Lease lease) {
     deadlines.cleared(lease.id());
     for (Waiting waiting : take(untilCleared, lease.id())) {
@@ -107,7 +107,7 @@ final class LeaderLeases {
     }
   }
 
-  /// Proposes to clear the checkpoints of leases that were renewed since the last call.
+  /// Proposes clearing the checkpoints of leases renewed since the last call.
   void proposeClears() {
     for (int from = 0; from < clears.size(); from += limits.leasesPerTick()) {
       int to = Math.min(clears.size(), from + limits.leasesPerTick());
@@ -117,8 +117,8 @@ final class LeaderLeases {
     clears.clear();
   }
 
-  /// Proposes to revoke expired leases and to log checkpoints, and fails keep-alives that have
-  /// waited too long for a revoke. If a proposal fails, it is repeated when the lease is due again.
+  /// Proposes expiries and checkpoints, and fails keep-alives that timed out waiting for a revoke.
+  /// A failed proposal is retried when the lease is next due.
   void tick(long nowNanos) {
     failOverdue(nowNanos);
     List<Lease> expired = deadlines.takeExpired(nowNanos, limits.leasesPerTick());
@@ -131,8 +131,8 @@ final class LeaderLeases {
     }
   }
 
-  /// Fails the keep-alives that have waited too long for the revoke of their lease. Keep-alives
-  /// that wait for a checkpoint to be cleared fail when that proposal fails.
+  /// Fails the keep-alives that timed out waiting for their lease to be revoked. Those waiting for
+  /// a checkpoint to be cleared fail along with that proposal.
   private void failOverdue(long nowNanos) {
     long timeoutNanos = limits.requestTimeout().toNanos();
     for (List<Waiting> sameLease : untilRevoked.values()) {
@@ -148,7 +148,7 @@ final class LeaderLeases {
     untilRevoked.values().removeIf(List::isEmpty);
   }
 
-  /// The leadership has ended, or the member stops. All waiting keep-alives fail.
+  /// Fails all pending keep-alives on loss of leadership or shutdown.
   void end(LeaseFailure failure) {
     for (Map<LeaseId, List<Waiting>> all : List.of(untilRevoked, untilCleared)) {
       all.values().forEach(sameLease -> fail(sameLease, failure));
@@ -192,7 +192,7 @@ final class LeaderLeases {
     all.forEach(waiting -> waiting.callback().failed(failure));
   }
 
-  /// Ignores the outcome of a proposal for which no request waits.
+  /// Ignores the outcome of a fire-and-forget proposal.
   private static final class Unattended implements Proposals.Callback {
     @Override
     public void applied(ApplyResult result) {}
@@ -201,8 +201,8 @@ final class LeaderLeases {
     public void failed(ProposalFailure failure) {}
   }
 
-  /// Receives the outcome of a proposal to clear checkpoints. If it is applied, [#cleared] answers
-  /// the renewals.
+  /// Handles the outcome of a proposal to clear checkpoints. On success, [#cleared] completes the
+  /// renewals.
   private final class Clearing implements Proposals.Callback {
     private final List<RemainingTtl> clears;
 
@@ -213,7 +213,7 @@ final class LeaderLeases {
     @Override
     public void applied(ApplyResult result) {}
 
-    /// The checkpoints may still exist, so no client may be told that its lease was renewed.
+    /// The checkpoints may still exist, so the renewals must not be acknowledged.
     @Override
     public void failed(ProposalFailure failure) {
       for (RemainingTtl clear : clears) {

@@ -24,45 +24,43 @@ import java.util.TreeSet;
 
 /// Executes the commands that grant, revoke and checkpoint leases (spec/api.md §3.4).
 ///
-/// It updates three places together: the leases in memory, their records in the store, and, on the
+/// It keeps three things in sync: the in-memory leases, their records in the store and, on the
 /// leader, their deadlines ([LeaderLeases]).
 ///
-/// A leader proposes expiries and checkpoints according to its own clock. Such a command only takes
-/// effect if its entry belongs to the term in which the leader proposed it. A leader that was
-/// deposed without noticing therefore cannot harm a lease that clients have renewed at its
-/// successor (raft-B6).
+/// The leader proposes expiries and checkpoints based on its local clock. Such a command takes
+/// effect only if its entry has the term in which it was proposed, so a stale leader cannot affect
+/// a lease that clients have renewed with its successor (raft-B6).
 ///
-/// Owned by the thread `apply`.
+/// Confined to the `apply` thread.
 public final class LeaseCommands {
   private static final long SHORTEST_TTL_SECONDS = 1;
 
   private final Leases leases = new Leases();
   private Optional<LeaderLeases> leader = Optional.empty();
 
-  /// Starts with the leases that the store holds.
+  /// Loads the leases from the store.
   public LeaseCommands(MvccStore store) {
     for (LeaseRecord record : store.leases()) {
       leases.grant(leaseOf(record));
     }
   }
 
-  /// All leases as of the last command.
+  /// Returns all leases as of the last command.
   public Leases all() {
     return leases;
   }
 
-  /// Returns the object that manages the leases while this member is the leader, or nothing on
-  /// other members.
+  /// Returns the leader's lease state, or empty if this member is not the leader.
   Optional<LeaderLeases> leader() {
     return leader;
   }
 
-  /// This member has become the leader.
+  /// Called when this member becomes the leader.
   void begin(LeaderLeases leading) {
     leader = Optional.of(leading);
   }
 
-  /// This member is no longer the leader.
+  /// Called when this member loses leadership.
   void endLeading() {
     leader = Optional.empty();
   }
@@ -99,8 +97,8 @@ public final class LeaseCommands {
     return new ApplyResult.Applied(LeaseRevokeResponse.getDefaultInstance(), revision);
   }
 
-  /// Revokes expired leases. Each lease with keys gets a revision of its own. A lease that was
-  /// revoked and granted again in the meantime has another generation, so it stays.
+  /// Revokes expired leases, using a separate revision for each lease that has keys. A lease that
+  /// has since been revoked and granted again has a different generation and is skipped.
   public ApplyResult expire(LeaseExpiry expiry, Execution execution) {
     if (expiry.getTerm() == execution.entry().term()) {
       Set<LeaseId> revoked = new TreeSet<>();
@@ -147,11 +145,11 @@ public final class LeaseCommands {
     }
   }
 
-  /// Deletes the attached keys in ascending order, all in one revision.
+  /// Deletes the attached keys in ascending order, in a single revision.
   ///
-  /// The thread answers keep-alives between the parts of a large deletion. A command therefore
-  /// deletes all keys before it removes the first lease. Otherwise a client could be told that a
-  /// lease is gone while its keys still exist.
+  /// The thread serves keep-alives between the steps of a large deletion, so a command deletes all
+  /// keys before it removes any lease. Otherwise a client could see a lease as gone while its keys
+  /// still exist.
   private static long deleteKeys(LeaseId id, Execution execution) {
     execution.batch().pause();
     WriteTxn txn = execution.batch().write();

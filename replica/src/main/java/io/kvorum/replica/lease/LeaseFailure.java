@@ -1,19 +1,19 @@
 package io.kvorum.replica.lease;
 
-/// Why a lease request has failed. The client may always send it again, because repeating it does
-/// no harm.
+/// The reason a lease request failed. These requests are idempotent, so they are always safe to
+/// retry.
 public enum LeaseFailure {
-  /// The member is not the leader, or has just lost the leadership. etcd's text for this is `not a
-  /// primary lessor`.
+  /// The member is not the leader or has just lost leadership. etcd reports this as `not a primary
+  /// lessor`.
   NOT_PRIMARY,
   /// No leader is known.
   NO_LEADER,
-  /// The leader changed while the request waited.
+  /// The leader changed while the request was pending.
   LEADER_CHANGED,
-  /// The request timeout has passed.
+  /// The request timed out.
   TIMED_OUT,
-  /// Too many lease requests are already waiting.
+  /// Too many lease requests are pending.
   TOO_MANY_REQUESTS,
-  /// The member stops.
+  /// The member is shutting down.
   STOPPED
 }

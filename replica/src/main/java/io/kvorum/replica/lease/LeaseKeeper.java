@@ -18,32 +18,31 @@ import java.util.OptionalLong;
 import java.util.Queue;
 import java.util.concurrent.Executor;
 
-/// Serves lease requests on the thread `apply`, for [LocalLessor].
+/// Handles lease requests from [LocalLessor] on the `apply` thread.
 ///
-/// Every member knows from the log which leases exist ([LeaseCommands]). Only the leader knows when
-/// they expire ([LeaderLeases]). This class creates their deadlines when this member is the leader
-/// and has applied the first entry of its term. Only then does it know all leases that were granted
-/// before. It drops the deadlines when the leadership ends.
+/// Every member learns from the log which leases exist ([LeaseCommands]), but only the leader
+/// tracks when they expire ([LeaderLeases]). This class creates the deadlines once this member is
+/// the leader and has applied the first entry of its term, which guarantees that it knows every
+/// previously granted lease. It discards them when leadership is lost.
 ///
-/// While no leader is known, requests that need one wait. A member that has just started can
-/// therefore answer them as soon as it becomes the leader. If another member becomes the leader,
-/// they fail.
+/// Requests that need a leader are queued while none is known, so a newly started member can serve
+/// them as soon as it is elected. They fail if another member is elected.
 ///
-/// Owned by the thread `apply`.
+/// Confined to the `apply` thread.
 public final class LeaseKeeper {
 
   private final Proposals proposals;
   private final Executor apply;
   private final LessorLimits limits;
   private final Queue<LeaderRequest> waitingForLeader = new ArrayDeque<>();
-  private final Queue<Postponed> waitingForEntries = new ArrayDeque<>(); // by index
+  private final Queue<Postponed> waitingForEntries = new ArrayDeque<>(); // in index order
   private final LoopTasks answers = new LoopTasks();
-  private final OwnerThread owner = new OwnerThread("LeaseKeeper");
+  private final OwnerThread owner = new OwnerThread("LeaseRequestHandler");
   private LeaseCommands leases;
   private Optional<RaftStatus> status = Optional.empty();
   private Optional<CommittedAhead> ahead = Optional.empty();
 
-  /// @param apply runs a task on the thread `apply`
+  /// @param apply runs tasks on the `apply` thread
   public LeaseKeeper(
       LeaseCommands leases, Proposals proposals, Executor apply, LessorLimits limits) {
 
@@ -53,7 +52,7 @@ public final class LeaseKeeper {
     this.limits = limits;
   }
 
-  /// A request that only the leader can answer.
+  /// A request that only the leader can serve.
   private sealed interface LeaderRequest {
     Lessor.Callback<?> callback();
 
@@ -66,7 +65,7 @@ public final class LeaseKeeper {
         implements LeaderRequest {}
   }
 
-  /// A request whose answer depends on entries up to `index`, which are not published yet.
+  /// A request whose response depends on unpublished entries up to `index`.
   private record Postponed(LeaderRequest request, long index) {}
 
   /// Renews a lease.
@@ -75,7 +74,7 @@ public final class LeaseKeeper {
     serve(new LeaderRequest.Renew(lease, collecting(loop, callback), nowNanos), nowNanos);
   }
 
-  /// Tells how long a lease still lives.
+  /// Looks up a lease's remaining TTL.
   void timeToLive(
       LeaseId lease, Executor loop, Lessor.Callback<TimeToLiveResult> callback, long nowNanos) {
     serve(new LeaderRequest.TellTime(lease, collecting(loop, callback), nowNanos), nowNanos);
@@ -92,7 +91,7 @@ public final class LeaseKeeper {
                 leases.all().all().stream().map(lease -> new ListedLease(lease.id(), 0)).toList());
   }
 
-  /// The status of this member has changed. `appliedTerm` is the term of the last applied entry.
+  /// Handles a Raft status change. `appliedTerm` is the term of the last applied entry.
   public void statusChanged(RaftStatus newest, long appliedTerm, long nowNanos) {
     owner.check();
     status = Optional.of(newest);
@@ -105,8 +104,8 @@ public final class LeaseKeeper {
     }
   }
 
-  /// Continues with the leases of an installed snapshot. A member that receives a snapshot is no
-  /// longer the leader, even if [#statusChanged] has not reported that yet.
+  /// Switches to the leases of an installed snapshot. A member that receives a snapshot is no
+  /// longer the leader, even if [#statusChanged] has not reported it yet.
   public void takeOver(LeaseCommands installed) {
     owner.check();
     stepDown();
@@ -119,8 +118,8 @@ public final class LeaseKeeper {
     leases.endLeading();
   }
 
-  /// Creates the deadlines of all leases if this member is the leader and has applied the first
-  /// entry of its term.
+  /// Creates the lease deadlines if this member is the leader and has applied the first entry of
+  /// its term.
   public void beginIfDue(long appliedTerm, long nowNanos) {
     if (leases.leader().isPresent() || !leads(appliedTerm)) {
       return;
@@ -132,13 +131,14 @@ public final class LeaseKeeper {
     }
   }
 
-  /// Requests are served ahead of these entries, until [#settled] reports that all are published.
+  /// Serves requests ahead of these entries until [#settled] reports that all of them are
+  /// published.
   public void servesWithin(CommittedAhead entries) {
     ahead = Optional.of(entries);
   }
 
-  /// All entries up to `appliedIndex` are published. Requests that have waited for them are served.
-  /// They do not wait for later entries, or a lasting backlog would starve them.
+  /// Serves the requests that were waiting for entries up to `appliedIndex`, which are now
+  /// published. They do not wait for later entries, since a sustained backlog would starve them.
   public void settled(long appliedIndex, long nowNanos) {
     ahead = ahead.filter(entries -> entries.index() > appliedIndex);
     while (!waitingForEntries.isEmpty() && waitingForEntries.element().index() <= appliedIndex) {
@@ -157,7 +157,7 @@ public final class LeaseKeeper {
     } else if (hasRoom(waitingForEntries, request)) {
       waitingForEntries.add(new Postponed(request, ahead.get().index()));
       if (request instanceof LeaderRequest.Renew(var lease, var callback, var arrivedNanos)) {
-        // A pending revoke may still be denied, so the lease must not expire in the meantime.
+        // A pending revoke may still be rejected, so the lease must not expire in the meantime.
         leases.leader().ifPresent(leader -> leader.extend(lease, nowNanos));
       }
     }
@@ -174,7 +174,7 @@ public final class LeaseKeeper {
     }
   }
 
-  /// Whether the answer is the same before and after the entries that are not published yet.
+  /// Returns whether the unpublished entries cannot change the response.
   private static boolean isCertain(LeaderRequest request, CommittedAhead ahead) {
     return switch (request) {
       case LeaderRequest.Renew(var lease, var callback, var arrivedNanos) ->
@@ -207,7 +207,7 @@ public final class LeaseKeeper {
     }
   }
 
-  /// Wraps a callback so that its answer is sent by [#finishRound], together with others for the
+  /// Wraps a callback so that [#finishRound] delivers its response, batched with others for the
   /// same event loop.
   private <T> Lessor.Callback<T> collecting(Executor loop, Lessor.Callback<T> callback) {
     return new Lessor.Callback<>() {
@@ -223,16 +223,15 @@ public final class LeaseKeeper {
     };
   }
 
-  /// Sends the collected answers. The thread calls this method after each round, when the effects
-  /// of all applied entries are published.
+  /// Delivers the batched responses. Called after each iteration of the apply loop, once all
+  /// applied entries are published.
   public void finishRound() {
     owner.check();
     leases.leader().ifPresent(LeaderLeases::proposeClears);
     answers.dispatch();
   }
 
-  /// Proposes to revoke expired leases and to log checkpoints, and fails requests that have waited
-  /// too long.
+  /// Proposes expiries and checkpoints, and fails timed-out requests.
   public void tick(long nowNanos) {
     owner.check();
     long timeoutNanos = limits.requestTimeout().toNanos();
@@ -243,7 +242,7 @@ public final class LeaseKeeper {
     leases.leader().ifPresent(leader -> leader.tick(nowNanos));
   }
 
-  /// Fails all waiting requests. No request is served afterwards.
+  /// Fails all pending requests. No requests are served afterward.
   public void close() {
     failWaitingForLeader(LeaseFailure.STOPPED);
     waitingForEntries.forEach(waiting -> waiting.request().callback().failed(LeaseFailure.STOPPED));

@@ -8,30 +8,30 @@ import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 
-/// Answers the lease requests that do not go through the log (etcd API: Lease.LeaseKeepAlive,
-/// LeaseTimeToLive, LeaseLeases).
+/// Serves the lease requests that bypass the log (etcd API: Lease.LeaseKeepAlive, LeaseTimeToLive,
+/// LeaseLeases).
 ///
-/// May be called by any thread. Every callback runs once, on the event loop `loop`; callbacks of
-/// different requests run in any order.
+/// Thread-safe. Each callback is invoked once, on the event loop `loop`. Callbacks of different
+/// requests can run in any order.
 public interface Lessor {
-  /// Renews the lease for its full TTL. If the lease has expired but is not revoked yet, the answer
-  /// is sent after the revoke.
+  /// Renews the lease for its full TTL. If the lease has expired but has not been revoked yet, the
+  /// response is delayed until it is.
   void keepAlive(LeaseId lease, Executor loop, Callback<KeepAliveResult> callback);
 
-  /// Tells how long the lease still lives.
+  /// Looks up the lease's remaining TTL.
   void timeToLive(LeaseId lease, Executor loop, Callback<TimeToLiveResult> callback);
 
-  /// Lists the leases that this member knows, in no particular order.
+  /// Lists the leases known to this member, in no particular order.
   void leases(Executor loop, Callback<List<ListedLease>> callback);
 
-  /// Receives the one answer to a request.
+  /// Receives the outcome of a request, exactly once.
   interface Callback<T> {
     void answered(T answer);
 
     void failed(LeaseFailure failure);
 
-    /// Returns a callback for an intermediate step of the request. `next` receives the result of
-    /// the step. If the step fails, this callback receives the failure.
+    /// Returns a callback for an intermediate step of the request. It passes the step's result to
+    /// `next` and propagates a failure to this callback.
     default <S> Callback<S> onResult(Consumer<S> next) {
       Callback<T> whole = this;
       return new Callback<>() {

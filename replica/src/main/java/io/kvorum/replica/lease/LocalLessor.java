@@ -14,31 +14,30 @@ import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 
-/// Answers lease requests from the state of this member. Only the leader can renew a lease and tell
-/// its remaining time. Other members refuse that with [LeaseFailure#NOT_PRIMARY].
+/// Serves lease requests from this member's local state. Only the leader can renew a lease or
+/// report its remaining TTL; other members reject those requests with [LeaseFailure#NOT_PRIMARY].
 ///
-/// The leases belong to the thread `apply` ([LeaseKeeper]). This class runs on event loops and
-/// sends tasks to that thread. A keep-alive takes three steps:
+/// The leases are confined to the `apply` thread ([LeaseKeeper]), so this class, which runs on
+/// event loops, submits tasks to it. A keep-alive has three steps:
 ///
-/// 1. The thread `apply` renews the lease.
-/// 2. The member proves that it was still the leader after the renewal ([LeadershipProof]). The
-///    next leader therefore takes over after the renewal, and then gives the lease its full TTL
-///    again. (A checkpoint could shorten it, but the renewal has cleared the checkpoint.) So the
-///    lease lives at least as long as the client is told. A leader that was deposed without
-///    noticing gets no proof, so it never confirms a renewal that its successor does not know.
-/// 3. The thread `apply` checks again whether the lease exists. Another member may have applied the
-///    grant or the revoke of the lease before the leader did, and may have told a client. After the
-///    proof, the leader knows the effect of everything that was committed before the keep-alive
-///    arrived.
+/// 1. The `apply` thread renews the lease.
+/// 2. The member confirms that it was still the leader after the renewal ([LeadershipProof]). Any
+///    new leader therefore takes over after the renewal and resets the lease to its full TTL. (A
+///    checkpoint could shorten it, but the renewal has cleared the checkpoint.) The lease thus
+///    lasts at least as long as the client was promised. A stale leader fails this step, so it
+///    never acknowledges a renewal that its successor is unaware of.
+/// 3. The `apply` thread rechecks that the lease exists. Another member may have applied its grant
+///    or revoke before the leader did and responded to a client. After step 2, the leader has
+///    applied everything committed before the keep-alive arrived.
 ///
-/// Safe for any thread.
+/// Thread-safe.
 public final class LocalLessor implements Lessor {
   private final LeaseKeeper leases;
   private final LeaseTaskQueue inbox;
 
   private final LeadershipProof proof;
 
-  /// @param status returns the status that the member's Raft node has published last
+  /// @param status supplies the Raft node's latest published status
   public LocalLessor(
       LeaseKeeper leases,
       LeaseTaskQueue inbox,
@@ -76,7 +75,7 @@ public final class LocalLessor implements Lessor {
             requestInTerm, () -> loop.execute(() -> callback.failed(LeaseFailure.NOT_PRIMARY)));
   }
 
-  /// Queues a task of a request for the thread `apply`.
+  /// Submits a request's task to the `apply` thread.
   private void ask(Executor loop, Callback<?> callback, LeaseTaskQueue.Task task) {
     switch (inbox.offer(task)) {
       case ACCEPTED -> {}
@@ -89,7 +88,7 @@ public final class LocalLessor implements Lessor {
     loop.execute(() -> callback.answered(answer));
   }
 
-  /// Returns a callback that runs `next` when the read is ready. If the read fails, the request
+  /// Returns a callback that runs `next` once the read is ready, and fails the request if the read
   /// fails.
   private static LinearizableReads.Callback then(Callback<?> callback, Runnable next) {
     return new LinearizableReads.Callback() {
@@ -111,7 +110,7 @@ public final class LocalLessor implements Lessor {
     };
   }
 
-  /// A keep-alive that this member answers as the leader of `term`.
+  /// A keep-alive that this member serves as the leader of `term`.
   private final class KeepAliveRequest {
     private final LeaseId lease;
     private final long term;
@@ -129,8 +128,9 @@ public final class LocalLessor implements Lessor {
       renew(first -> prove(() -> renew(second -> decide(first, second))));
     }
 
-    /// The second renewal checks whether the lease still exists. It needs a proof of its own only
-    /// if the first renewal did not find the lease, because then the second one is the answer.
+    /// The second renewal checks that the lease still exists. It needs its own leadership
+    /// confirmation only if the first renewal did not find the lease, because its result then
+    /// becomes the response.
     private void decide(KeepAliveResult first, KeepAliveResult second) {
       switch (second) {
         case KeepAliveResult.NotFound gone -> callback.answered(gone);

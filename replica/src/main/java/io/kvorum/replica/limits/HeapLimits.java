@@ -6,23 +6,23 @@ import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.node.RaftNodeOptions;
 import java.time.Duration;
 
-/// The limits of replication, caches and leases that depend on the size of the heap.
+/// Replication, cache and lease limits that scale with the heap size.
 ///
-/// A limit has its standard value on the default heap of 512 MiB and above, and a minimum on a heap
-/// of 128 MiB and below. In between it is interpolated.
+/// Each limit has its default value at the default heap size of 512 MiB or more, and its minimum at
+/// 128 MiB or less. In between, it is interpolated linearly.
 ///
-/// @param heapBytes as [Runtime#maxMemory] reports it
+/// @param heapBytes the heap size reported by [Runtime#maxMemory]
 public record HeapLimits(long heapBytes) {
   private static final long MIB = 1L << 20;
   private static final long SMALL_HEAP_BYTES = 128 * MIB;
 
-  /// The JVM reports less than `-Xmx512m`, because it leaves out a survivor space.
+  /// The JVM reports less than `-Xmx512m`, because it excludes one survivor space.
   private static final long DEFAULT_HEAP_BYTES = 480 * MIB;
 
-  /// The heap that one lease takes on the leader.
+  /// The heap footprint of one lease on the leader.
   private static final long LEASE_BYTES = 300;
 
-  /// The part of the heap that is set aside for requests and replication before leases get a share.
+  /// Heap reserved for requests and replication, and unavailable to leases.
   private static final long NOT_FOR_LEASES_BYTES = 96 * MIB;
 
   public static HeapLimits ofProcess() {
@@ -41,7 +41,9 @@ public record HeapLimits(long heapBytes) {
                 replication.windowMessages(),
                 scale(2 * MIB, replication.windowBytes())),
             new RaftOptions.Limits(
-                scale(26 * MIB, limits.uncommittedBytes()), // what three members admit at a time
+                scale(
+                    26 * MIB,
+                    limits.uncommittedBytes()), // what three members can admit concurrently
                 scale(12 * MIB, limits.applyBytes()),
                 limits.pendingReads(),
                 limits.outstandingWrites(),
@@ -66,13 +68,13 @@ public record HeapLimits(long heapBytes) {
         standard.turn());
   }
 
-  /// Scales the size of a cache, down to an eighth.
+  /// Scales a cache size, down to a minimum of one eighth.
   public long cache(long standardBytes) {
     return scale(standardBytes / 8, standardBytes);
   }
 
-  /// The number of leases at which this member rejects further grants. They take 3/8 of the heap
-  /// above 96 MiB, but at least 1/16 of the heap.
+  /// Returns the lease count at which this member rejects new grants. Leases get 3/8 of the heap
+  /// above 96 MiB, and at least 1/16 of the total.
   public long maxLeases() {
     return Math.max(heapBytes / 16, (heapBytes - NOT_FOR_LEASES_BYTES) / 8 * 3) / LEASE_BYTES;
   }

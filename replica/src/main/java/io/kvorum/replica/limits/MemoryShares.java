@@ -43,7 +43,7 @@ public record MemoryShares(long totalBytes, long directLimitBytes) {
     return Math.clamp(share, MIN_BUDGET_BYTES, MAX_NETWORK_BYTES);
   }
 
-  /// An eighth of a small machine, and a sixteenth of a large one.
+  /// One eighth of total memory on a small machine, one sixteenth on a large one.
   public long readBytes() {
     long share = Math.max(Math.min(USUAL_READ_BYTES, totalBytes / 8), totalBytes / 16);
     return Math.max(MIN_BUDGET_BYTES, Math.min(share, directLimitBytes / 3));

@@ -1,66 +1,64 @@
 package io.kvorum.replica.limits;
 
-/// The sizes that follow from `--max-request-bytes`. The diagram shows which of them must be larger
-/// than which:
+/// Size limits derived from `--max-request-bytes`. They are related as follows:
 ///
 /// ```
 /// heap / 8 ≥ request ≥ command, as etcd would encode it
-///              │             │ + the id of the proposal
+///              │             │ + proposal ID
 ///              │             ▼
-///              │           entry ──▶ message to a peer, at most the longest of any member
+///              │           entry ──▶ peer message, up to the maximum of any member
 ///              ▼
-///            gRPC message that is decoded ≤ gRPC message that is read
+///            max decoded gRPC message ≤ max received gRPC message
 /// ```
 ///
-/// The members of a cluster may have different settings. Each accepts from its peers every entry
-/// that any of them can have accepted from a client. So no member refuses an entry because of its
-/// own setting (decision 21).
+/// Members can be configured differently. Each accepts from its peers any entry that any member
+/// could have accepted from a client, so a member never rejects an entry because of its own setting
+/// (decision 21).
 ///
-/// @param requestBytes the largest command that clients may send
+/// @param requestBytes the maximum size of a client command
 public record RequestSizes(int requestBytes) {
-  /// The largest value of `--max-request-bytes`. etcd does not read longer messages from a peer
-  /// either.
+  /// The upper bound for `--max-request-bytes`, which is also etcd's maximum peer message size.
   public static final int MOST_REQUEST_BYTES = 512 << 20;
 
-  /// While a large request is replicated, the leader has several copies of it on its heap: the
-  /// request itself, the log entry, and one for each peer to which it is being sent.
+  /// While replicating a large request, the leader holds several copies on the heap: the request,
+  /// the log entry, and one per peer that it is being sent to.
   private static final int HEAP_SHARES = 8;
 
-  /// Room for ids and terms, and for commands that have no limit of their own.
+  /// Headroom for IDs, terms, and commands that have no size limit.
   private static final int ENTRY_OVERHEAD_BYTES = 1 << 20;
 
   private static final int RECEIVE_SLACK_BYTES = 512 << 10;
   private static final int READ_SLACK_BYTES = 4 << 20;
 
-  /// The largest value of `--max-request-bytes` that a process with this heap can serve.
+  /// Returns the largest `--max-request-bytes` that this heap size supports.
   public static long mostRequestBytes(long heapBytes) {
     return Math.min(MOST_REQUEST_BYTES, heapBytes / HEAP_SHARES);
   }
 
-  /// The longest message that a process with this heap accepts from a peer. It is long enough for
-  /// every entry that any member can have accepted, unless the heap is too small to hold it.
+  /// Returns the maximum inbound peer message size for this heap size. Unless the heap is too
+  /// small, it fits any entry that any member could have accepted.
   public static int peerMessageBytes(long heapBytes) {
     return (int) Math.min(MOST_REQUEST_BYTES + ENTRY_OVERHEAD_BYTES, heapBytes / 2);
   }
 
-  /// How many bytes of proposals may wait for the log at a time: four of the largest requests.
+  /// Returns the limit on queued proposal bytes: four maximum-size requests.
   public long waitingBytes() {
     return 4L * requestBytes;
   }
 
-  /// The longest gRPC message that is decoded, as in etcd. If it is longer than the limit for
-  /// requests, it is refused as too large afterwards.
+  /// Returns the maximum size of a gRPC message that is decoded, as in etcd. One that exceeds the
+  /// request limit is then rejected as too large.
   public int decodedBytes() {
     return requestBytes + RECEIVE_SLACK_BYTES;
   }
 
-  /// The longest gRPC message that is read. Up to this size, a message that is too long to be
-  /// decoded is refused with etcd's error. Beyond it, clients get the error of grpc-java.
+  /// Returns the maximum size of a gRPC message that is received. Up to this size, a message too
+  /// large to decode is rejected with etcd's error; beyond it, clients get grpc-java's error.
   public int readBytes() {
     return requestBytes + READ_SLACK_BYTES;
   }
 
-  /// The size above which a watch response is split, as in etcd.
+  /// Returns the size above which a watch response is fragmented, as in etcd.
   public int watchFragmentBytes() {
     return requestBytes + RECEIVE_SLACK_BYTES;
   }

@@ -19,10 +19,10 @@ import io.kvorum.replica.state.StoredFact;
 import java.util.List;
 import java.util.Optional;
 
-/// Raises, clears and lists alarms (spec/api.md §3.6), and decides which commands a raised alarm
-/// forbids.
+/// Activates, deactivates and lists alarms (spec/api.md §3.6), and rejects the commands that an
+/// active alarm blocks.
 ///
-/// Owned by the thread `apply`.
+/// Confined to the `apply` thread.
 public final class AlarmCommands {
   private Alarms alarms;
 
@@ -46,8 +46,8 @@ public final class AlarmCommands {
         AlarmResponse.newBuilder().addAllAlarms(answer).build(), execution.batch().head());
   }
 
-  /// Returns why the raised alarms forbid the command, or nothing if they allow it. CORRUPT takes
-  /// precedence over NOSPACE.
+  /// Returns a rejection if an active alarm blocks the command. CORRUPT takes precedence over
+  /// NOSPACE.
   public Optional<Rejection> forbids(LogCommand command) {
     if (alarms.isEmpty()) {
       return Optional.empty();

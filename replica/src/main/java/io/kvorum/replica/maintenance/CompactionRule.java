@@ -10,8 +10,8 @@ import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/// Compares the members' hashes at one compaction (spec/operations.md §5.9, the compact-hash
-/// check): those that differ from the majority have wrong data. Pure.
+/// Compares the members' hashes for one compaction (the compact-hash check, spec/operations.md
+/// §5.9). Members that differ from the majority are considered corrupt. Stateless.
 final class CompactionRule {
   private CompactionRule() {}
 
@@ -20,23 +20,23 @@ final class CompactionRule {
     /// All members have the same data.
     record Same() implements Verdict {}
 
-    /// The hashes that could be compared are equal, but some members had none. An earlier
-    /// compaction may tell more.
+    /// The available hashes match, but some members had no comparable hash. An earlier compaction
+    /// might be conclusive.
     record Incomplete() implements Verdict {}
 
-    /// The data of these members differs from that of the majority.
+    /// These members' hashes differ from the majority's.
     record Minority(List<MemberId> members) implements Verdict {
       public Minority {
         members = List.copyOf(members);
       }
     }
 
-    /// The data differs, and no majority shows which is right.
+    /// The hashes differ and none has a majority.
     record NoMajority() implements Verdict {}
   }
 
-  /// @param own the leader's hash at the compaction
-  /// @param answers the answers of all other members
+  /// @param own the leader's hash for the compaction
+  /// @param answers the responses from all other members
   static Verdict judge(
       MemberId leader, HashResult own, NavigableMap<MemberId, Optional<PeerAnswer.Hash>> answers) {
     NavigableMap<Integer, List<MemberId>> byHash = new TreeMap<>();

@@ -5,24 +5,23 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.OptionalLong;
 
-/// Decides when the history is compacted automatically (spec/operations.md §5.8), and at which
-/// revision. The caller passes the time and the store's revision.
+/// Decides when to run auto-compaction, and at which revision (spec/operations.md §5.8). The caller
+/// supplies the time and the current revision.
 ///
-/// Used by one thread.
+/// Not thread-safe.
 public sealed interface CompactionSchedule {
-  /// Returns the revision at which to compact now, or nothing if no compaction is due. Every member
-  /// calls this method, so that a new leader already knows earlier revisions. Only the leader
-  /// compacts.
+  /// Returns the revision to compact to, or empty if no compaction is due. Only the leader
+  /// compacts, but every member calls this so that a new leader already has revision samples.
   OptionalLong due(long nowNanos, long head);
 
-  /// The compaction at `revision` has succeeded. After a failure this method is not called, so the
+  /// Called when the compaction at `revision` succeeds. It is not called on failure, so a failed
   /// compaction becomes due again.
   void succeeded(long revision, long nowNanos);
 
-  /// The name of the mode in etcd's log messages.
+  /// The mode name used in etcd's log messages.
   String mode();
 
-  /// Keeps a fixed number of revisions. Every five minutes it compacts the older ones.
+  /// Retains a fixed number of revisions, compacting older ones every five minutes.
   final class ByRevision implements CompactionSchedule {
     private static final long INTERVAL_NANOS = Duration.ofMinutes(5).toNanos();
 
@@ -30,10 +29,10 @@ public sealed interface CompactionSchedule {
     private long nextLookNanos;
     private long lastRevision;
 
-    /// @param keptRevisions how many revisions before the newest one are kept
+    /// @param keptRevisions the number of revisions to retain before the current one
     public ByRevision(long keptRevisions, long nowNanos) {
       if (keptRevisions < 1) {
-        throw new IllegalArgumentException("history of " + keptRevisions + " revisions");
+        throw new IllegalArgumentException("invalid retention: " + keptRevisions + " revisions");
       }
       this.keptRevisions = keptRevisions;
       this.nextLookNanos = nowNanos + INTERVAL_NANOS;
@@ -62,10 +61,9 @@ public sealed interface CompactionSchedule {
     }
   }
 
-  /// Keeps the history of the last period. The interval between two compactions is one hour, or the
-  /// period if that is shorter. The schedule notes the store's revision ten times per interval.
-  /// Once a full period has passed, it compacts at the oldest noted revision, and again after every
-  /// interval.
+  /// Retains history for a fixed period. The compaction interval is the period or one hour,
+  /// whichever is shorter, and the current revision is sampled ten times per interval. Once a full
+  /// period has elapsed, compacts to the oldest sample at every interval.
   final class ByTime implements CompactionSchedule {
     private static final Duration LONGEST_INTERVAL = Duration.ofHours(1);
     private static final int SAMPLES_PER_INTERVAL = 10;
@@ -79,11 +77,11 @@ public sealed interface CompactionSchedule {
     private long nextSampleNanos;
     private OptionalLong lastRevision = OptionalLong.empty();
 
-    /// @param period how much history is kept. All revisions noted in this time are kept in memory,
-    ///   ten per hour if the period is long
+    /// @param period the retention period. All samples within it are held in memory: ten per hour
+    ///   for long periods
     public ByTime(Duration period, long nowNanos) {
       if (period.compareTo(Duration.ofSeconds(1)) < 0) {
-        throw new IllegalArgumentException("history of " + period);
+        throw new IllegalArgumentException("invalid retention: " + period);
       }
       Duration interval = period.compareTo(LONGEST_INTERVAL) < 0 ? period : LONGEST_INTERVAL;
       this.intervalNanos = interval.toNanos();

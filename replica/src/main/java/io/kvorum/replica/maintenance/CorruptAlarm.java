@@ -13,22 +13,22 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Raises the alarm CORRUPT for a member whose data differs. The alarm is replicated, and all
-/// members refuse writes until an operator disarms it. Safe for any thread.
+/// Raises the CORRUPT alarm for a member whose data has diverged. The alarm is replicated, and all
+/// members reject writes until an operator disarms it. Thread-safe.
 public final class CorruptAlarm {
   private static final Logger log = LoggerFactory.getLogger(CorruptAlarm.class);
 
   private final Supplier<ClusterState> cluster;
   private final Proposals proposals;
 
-  /// @param cluster as of the last applied batch
+  /// @param cluster supplies the cluster state as of the last applied batch
   public CorruptAlarm(Supplier<ClusterState> cluster, Proposals proposals) {
     this.cluster = cluster;
     this.proposals = proposals;
   }
 
-  /// Proposes the alarm, unless it is raised already. A proposal that fails is not repeated,
-  /// because the next check raises the alarm again.
+  /// Proposes the alarm unless it is already active. A failed proposal is not retried, because the
+  /// next check raises the alarm again.
   void raise(MemberId suspect) {
     if (cluster.get().alarms().isRaised(suspect, AlarmType.CORRUPT)) {
       return;
@@ -45,7 +45,7 @@ public final class CorruptAlarm {
         new Proposals.Callback() {
           @Override
           public void applied(ApplyResult result) {
-            log.atError().addKeyValue("member-id", suspect).log("raised the alarm CORRUPT");
+            log.atError().addKeyValue("member-id", suspect).log("raised CORRUPT alarm");
           }
 
           @Override
@@ -53,7 +53,7 @@ public final class CorruptAlarm {
             log.atWarn()
                 .addKeyValue("member-id", suspect)
                 .addKeyValue("reason", failure)
-                .log("failed to raise the alarm CORRUPT");
+                .log("failed to raise CORRUPT alarm");
           }
         });
   }

@@ -21,16 +21,16 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Regularly compares this member's keys with those of the other members while it is the leader
-/// (spec/operations.md §5.9). It raises a [CorruptAlarm] for each member whose data is wrong.
+/// Periodically compares the leader's keyspace with those of the other members, and raises a
+/// [CorruptAlarm] for each member that has diverged (spec/operations.md §5.9).
 ///
 /// ```
-/// periodic:    own hash -> the others' at its revision -> linearizable read -> own hash -> PeriodicRule
-/// compactions: for each kept hash, newest first: the others' at its revision -> CompactionRule
+/// periodic:   local hash -> peer hashes at its revision -> linearizable read -> local hash -> compare
+/// compaction: for each cached hash, latest first: peer hashes at its revision -> compare
 /// ```
 ///
-/// At most one check of each kind runs at a time, and no thread waits for its answers. Safe for any
-/// thread, except that only one thread may call [#tick].
+/// Checks are asynchronous, and at most one of each kind runs at a time. Thread-safe, except that
+/// [#tick] must be called from a single thread.
 public final class CorruptionChecks {
   private static final Logger log = LoggerFactory.getLogger(CorruptionChecks.class);
   private static final MemberId WHOLE_CLUSTER = new MemberId(0);
@@ -43,10 +43,10 @@ public final class CorruptionChecks {
   private final Round periodic;
   private final Round ofCompactions;
 
-  /// How often the leader makes each check; zero means never.
+  /// The interval of each check; zero disables it.
   public record Intervals(Duration periodic, Duration ofCompactions) {}
 
-  /// @param status the member's, as last published by its Raft node
+  /// @param status supplies the Raft node's latest published status
   public CorruptionChecks(
       KeyHashes hashes,
       PeerHashes peers,
@@ -97,7 +97,7 @@ public final class CorruptionChecks {
               .addKeyValue("member-id", found.member())
               .addKeyValue("local-member-hash", before.said())
               .addKeyValue("later-local-member-hash", after.said())
-              .addKeyValue("remote-peer-answers", describe(said))
+              .addKeyValue("remote-peer-responses", describe(said))
               .log(found.reason().text());
           alarm.raise(found.member());
         });
@@ -133,8 +133,8 @@ public final class CorruptionChecks {
                     : checkNext(newestFirst));
   }
 
-  /// Raises the alarms that the comparison calls for. Returns false if an earlier compaction must
-  /// be compared too.
+  /// Compares the hashes and raises any resulting alarms. Returns false if the result is
+  /// inconclusive and an earlier compaction should be checked.
   private boolean isSettled(
       HashResult own, NavigableMap<MemberId, Optional<PeerAnswer.Hash>> said) {
     CompactionRule.Verdict verdict = CompactionRule.judge(status.get().self(), own, said);
@@ -148,7 +148,7 @@ public final class CorruptionChecks {
     if (!suspects.isEmpty()) {
       log.atError()
           .addKeyValue("leader-compaction-hash", own)
-          .addKeyValue("remote-peer-answers", describe(said))
+          .addKeyValue("remote-peer-responses", describe(said))
           .addKeyValue("verdict", verdict)
           .log("Detected compaction hash mismatch");
       suspects.forEach(alarm::raise);
@@ -170,25 +170,25 @@ public final class CorruptionChecks {
           @Override
           public void failed(ReadFailure failure) {
             read.completeExceptionally(
-                new IllegalStateException("no linearizable read: " + failure));
+                new IllegalStateException("linearizable read failed: " + failure));
           }
         });
     return read;
   }
 
-  /// Starts a check at regular intervals, unless the previous one is still running.
+  /// Runs a check at a fixed interval, skipping a run if the previous one is still in progress.
   private static final class Round {
     private final Duration interval;
     private final Supplier<CompletableFuture<Void>> check;
     private final AtomicBoolean isUnderWay = new AtomicBoolean();
-    private OptionalLong dueNanos = OptionalLong.empty(); // by the thread that ticks
+    private OptionalLong dueNanos = OptionalLong.empty(); // confined to the ticking thread
 
     Round(Duration interval, Supplier<CompletableFuture<Void>> check) {
       this.interval = interval;
       this.check = check;
     }
 
-    /// The first interval begins with the first call of this method.
+    /// The first interval starts on the first call.
     void beginIfDue(long nowNanos, boolean leads) {
       if (interval.isZero()) {
         return;
@@ -208,7 +208,7 @@ public final class CorruptionChecks {
                     (result, failure) -> {
                       isUnderWay.set(false);
                       if (failure != null) {
-                        log.atWarn().setCause(failure).log("corruption check was not completed");
+                        log.atWarn().setCause(failure).log("corruption check failed to complete");
                       }
                     });
       }

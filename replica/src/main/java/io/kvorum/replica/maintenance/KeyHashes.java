@@ -19,20 +19,20 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
-/// Computes hashes of this member's keys, one after the other on the thread `hash`. Each one reads
-/// the whole store, so several at once would slow down the requests of clients.
+/// Computes hashes of this member's keyspace, serially on the `hash` thread. Each hash scans the
+/// whole store, so concurrent ones would slow down client requests.
 ///
-/// With [Compactions#REMEMBERED], it also computes the hash at the revision of each compaction, and
-/// keeps the newest ten. Members can still compare these after they have compacted further. Such a
-/// hash does not depend on the data that its compaction deletes, so it is computed afterwards, in
-/// the background. If the next compaction comes before that, the hash is left out.
+/// With [Compactions#REMEMBERED], it also hashes the revision of each compaction and caches the
+/// last ten results, which members can compare even after compacting further. Such a hash does not
+/// depend on the compacted data, so it is computed in the background after the compaction. It is
+/// skipped if another compaction happens first.
 ///
-/// Safe for any thread.
+/// Thread-safe.
 public final class KeyHashes implements Executor, AutoCloseable {
-  /// Enough for a question from each member of a large cluster, and for this member itself.
+  /// Enough for one request from every member of a large cluster, including this one.
   private static final int MAX_WAITING = 16;
 
-  /// The same number as in etcd.
+  /// Same as etcd.
   private static final int KEPT_COMPACTIONS = 10;
 
   private static final int CLOSE_SECONDS = 5;
@@ -44,19 +44,19 @@ public final class KeyHashes implements Executor, AutoCloseable {
   private final Object lock = new Object();
 
   @GuardedBy("lock")
-  private final Deque<HashResult> ofCompactions = new ArrayDeque<>(); // newest first
+  private final Deque<HashResult> ofCompactions = new ArrayDeque<>(); // latest first
 
-  private long hashedCompaction; // used by the thread that calls tick() only
+  private long hashedCompaction; // confined to the thread that calls tick()
 
-  /// Whether the hashes at compactions are computed and kept.
+  /// Whether compaction hashes are computed and cached.
   public enum Compactions {
     REMEMBERED,
     IGNORED
   }
 
-  /// Starts the thread `hash`.
+  /// Starts the `hash` thread.
   ///
-  /// @param failures is told if the store cannot be read
+  /// @param failures notified if the store cannot be read
   public KeyHashes(MvccStore store, Compactions compactions, Consumer<Throwable> failures) {
     this.store = store;
     this.compactions = compactions;
@@ -76,18 +76,17 @@ public final class KeyHashes implements Executor, AutoCloseable {
                 .factory());
   }
 
-  /// Runs another kind of scan of the whole store, which a client has asked for, on the thread
-  /// `hash`.
+  /// Runs a client-requested full scan of the store on the `hash` thread.
   ///
-  /// @throws RejectedExecutionException if too many scans are waiting
+  /// @throws RejectedExecutionException if the queue is full
   @Override
   public void execute(Runnable scan) {
     thread.execute(scan);
   }
 
-  /// Returns the hash at this revision; 0 means the newest one. The future fails with
-  /// [RejectedExecutionException] if too many scans are waiting, and with [CancellationException]
-  /// if the member stops.
+  /// Returns the hash at a revision, or at the current revision if 0. The future fails with
+  /// [RejectedExecutionException] if the queue is full, and with [CancellationException] on
+  /// shutdown.
   public CompletableFuture<PeerAnswer.Hash> at(long revision) {
     Optional<HashResult> kept = ofCompaction(revision);
     if (kept.isPresent()) {
@@ -102,8 +101,8 @@ public final class KeyHashes implements Executor, AutoCloseable {
     return hash;
   }
 
-  /// The hashes at the newest compactions, newest first. Each one is for the revision up to which
-  /// its compaction went.
+  /// Returns the cached compaction hashes, latest first. Each is taken at its compaction's
+  /// revision.
   public List<HashResult> ofCompactions() {
     synchronized (lock) {
       return List.copyOf(ofCompactions);
@@ -114,8 +113,8 @@ public final class KeyHashes implements Executor, AutoCloseable {
     return ofCompactions().stream().filter(kept -> kept.revision() == revision).findFirst();
   }
 
-  /// Requests the hash of a compaction that is new since the last call. One thread calls this a few
-  /// times per second.
+  /// Schedules a hash if a compaction has happened since the last call. Called from a single
+  /// thread, a few times per second.
   public void tick() {
     long compacted = store.compactedRevision();
     if (compactions == Compactions.IGNORED || compacted <= hashedCompaction) {
@@ -125,7 +124,7 @@ public final class KeyHashes implements Executor, AutoCloseable {
       thread.execute(() -> remember(compacted));
       hashedCompaction = compacted;
     } catch (RejectedExecutionException e) {
-      // Too many scans are waiting. The next tick tries again.
+      // The queue is full; retry on the next tick.
     }
   }
 
@@ -167,13 +166,13 @@ public final class KeyHashes implements Executor, AutoCloseable {
     }
   }
 
-  /// Interrupts the scan that is running. Must be called before the store is closed.
+  /// Interrupts any running scan. Must be called before the store is closed.
   @Override
   public void close() {
     thread.shutdownNow();
     try {
       if (!thread.awaitTermination(CLOSE_SECONDS, TimeUnit.SECONDS)) {
-        throw new IllegalStateException("a hash is still being computed");
+        throw new IllegalStateException("timed out waiting for the hash thread to stop");
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

@@ -14,13 +14,11 @@ import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Asks the other members for the hashes of their keys, at the same revision as a hash of this
-/// member. Safe for any thread.
+/// Fetches the other members' keyspace hashes at the same revision as a local hash. Thread-safe.
 public final class PeerHashes {
   private static final Logger log = LoggerFactory.getLogger(PeerHashes.class);
 
-  /// Another member may take this many times as long for its hash as this member took, plus the
-  /// time limit of a request.
+  /// A peer gets this multiple of the local hashing time, plus the request timeout, to respond.
   private static final int SLOWNESS = 4;
 
   private final KeyHashes hashes;
@@ -28,7 +26,7 @@ public final class PeerHashes {
   private final Duration requestTimeout;
   private final LongSupplier nanoClock;
 
-  /// @param hashes of this member
+  /// @param hashes the local hasher
   public PeerHashes(
       KeyHashes hashes, PeerPoll peers, Duration requestTimeout, LongSupplier nanoClock) {
     this.hashes = hashes;
@@ -37,17 +35,16 @@ public final class PeerHashes {
     this.nanoClock = nanoClock;
   }
 
-  /// A hash of this member's keys.
+  /// A hash of the local keyspace.
   ///
-  /// @param tookNanos how long it took to make
+  /// @param tookNanos the time taken to compute it
   record Own(PeerAnswer.Hashed said, long tookNanos) {
     HashResult of() {
       return said.of();
     }
   }
 
-  /// Hashes the newest revision, and tries again if a compaction has removed that revision before
-  /// it was hashed.
+  /// Hashes the current revision, retrying if that revision is compacted first.
   CompletableFuture<Own> own() {
     long begunNanos = nanoClock.getAsLong();
     return hashes
@@ -60,18 +57,17 @@ public final class PeerHashes {
                     : own());
   }
 
-  /// Asks all other members for their hashes at the revision of this one. The time limit grows with
-  /// the time that this member took for its own hash.
+  /// Requests every other member's hash at the revision of `own`. The timeout scales with the local
+  /// hashing time.
   CompletableFuture<NavigableMap<MemberId, Optional<PeerAnswer.Hash>>> ofOthers(
       HashResult own, long ownNanos) {
     return peers.ask(
         new PeerQuestion.Hash(own.revision()), requestTimeout.plusNanos(ownNanos * SLOWNESS));
   }
 
-  /// Compares this member's keys, at its newest revision, with those of every other member that
-  /// answers.
+  /// Compares the local keyspace at the current revision with that of every member that responds.
   ///
-  /// @return whether one of them has other data; completed by any thread
+  /// @return whether any of them differs; the future may complete on any thread
   public CompletableFuture<Boolean> differ() {
     return own()
         .thenCompose(
@@ -89,7 +85,7 @@ public final class PeerHashes {
           .addKeyValue("local-member-compact-revision", own.compactRevision())
           .addKeyValue("local-member-hash", own.hash())
           .addKeyValue("remote-peer-id", peer.getKey())
-          .addKeyValue("remote-peer-answer", peer.getValue())
+          .addKeyValue("remote-peer-response", peer.getValue())
           .log(finding.text());
     }
     return differ;

@@ -8,19 +8,20 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
 
-/// Decides in the leader's periodic check which member has wrong data (spec/operations.md §5.9, the
-/// periodic check). Pure.
+/// Identifies the corrupt member, if any, in the leader's periodic check (spec/operations.md §5.9).
+/// Stateless.
 ///
-/// The leader hashes its keys, and asks the other members for their hashes at the same revision.
-/// Then it makes a linearizable read, so that it has applied everything that they had applied when
-/// they answered, and hashes its keys again. So a healthy member is never ahead of the second hash.
+/// The leader hashes its keyspace and requests the other members' hashes at the same revision. It
+/// then performs a linearizable read, which ensures that it has applied everything they had applied
+/// when they responded, and hashes again. A healthy member is therefore never ahead of the second
+/// hash.
 final class PeriodicRule {
   private PeriodicRule() {}
 
-  /// A member whose data must be wrong, and the reason.
+  /// A member found to be corrupt, and the reason.
   record Suspect(MemberId member, Reason reason) {}
 
-  /// Why a member's data must be wrong, with the text of etcd's log line.
+  /// Why a member is considered corrupt, with etcd's log message.
   enum Reason {
     OWN_HASH_CHANGED("found hash mismatch"),
     REVISION_AHEAD("revision from follower must be less than or equal to leader's"),
@@ -38,10 +39,10 @@ final class PeriodicRule {
     }
   }
 
-  /// Returns the first member whose data must be wrong, if there is one.
+  /// Returns the first member found to be corrupt, if any.
   ///
-  /// @param before the leader's first hash, at the revision for which the others were asked
-  /// @param after the leader's second hash, at the newest revision it had by then
+  /// @param before the leader's first hash, at the revision requested from the other members
+  /// @param after the leader's second hash, at its current revision
   static Optional<Suspect> judge(
       MemberId leader,
       Hashed before,

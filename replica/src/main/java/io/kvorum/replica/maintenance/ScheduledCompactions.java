@@ -14,10 +14,10 @@ import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Proposes the compactions of a [CompactionSchedule] while this member is the leader.
+/// Proposes compactions according to a [CompactionSchedule] while this member is the leader.
 ///
-/// Owned by the thread that calls [#tick]. Other threads report the outcomes, which the next tick
-/// processes.
+/// Confined to the thread that calls [#tick]. Results arrive from other threads and are processed
+/// on the next tick.
 public final class ScheduledCompactions {
   private static final Logger log = LoggerFactory.getLogger(ScheduledCompactions.class);
 
@@ -28,7 +28,7 @@ public final class ScheduledCompactions {
   private final Queue<Outcome> outcomes = new ArrayBlockingQueue<>(1);
   private boolean underWay;
 
-  /// @param head the newest published revision
+  /// @param head supplies the latest published revision
   public ScheduledCompactions(
       CompactionSchedule schedule, LongSupplier head, BooleanSupplier leads, Proposals proposals) {
     this.schedule = schedule;
@@ -94,8 +94,8 @@ public final class ScheduledCompactions {
     }
   }
 
-  /// Whether the history is now compacted up to the requested revision. This is also the case if a
-  /// client has compacted it before.
+  /// Returns whether history is now compacted up to the requested revision, including when a client
+  /// compacted it first.
   private static boolean isCompacted(ApplyResult result) {
     return switch (result) {
       case ApplyResult.Applied applied -> true;

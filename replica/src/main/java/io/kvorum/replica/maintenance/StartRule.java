@@ -4,22 +4,21 @@ import io.kvorum.mvcc.HashResult;
 import io.kvorum.replica.peer.PeerAnswer;
 import java.util.Optional;
 
-/// Judges the answer of another member before this one begins to serve clients (spec/operations.md
-/// §5.9, the initial check). Pure.
+/// The result of comparing hashes with one peer before this member starts serving clients (the
+/// initial check, spec/operations.md §5.9).
 enum StartRule {
   /// Both members have the same data.
   SAME("same hash values as remote peer", false),
-  /// The data differs, although both members have hashed the same revision and have compacted up to
-  /// the same one.
+  /// The hashes differ even though the revision and compact revision are the same.
   OTHER_HASH("found different hash values from remote peer", true),
-  /// The hashes cannot be compared, because the members have compacted up to different revisions.
+  /// The hashes are not comparable because the compact revisions differ.
   OTHER_COMPACTION("found different compact revision values from remote peer", false),
-  /// The other member has not reached the revision yet.
+  /// The peer has not reached the revision yet.
   PEER_BEHIND("cannot fetch hash from slow remote peer", false),
-  /// The other member has already compacted the revision.
+  /// The peer has already compacted the revision.
   MEMBER_BEHIND("cannot fetch hash from remote peer; local member is behind", false),
-  /// The other member is not connected, is too slow, belongs to another cluster, or runs a version
-  /// that cannot answer.
+  /// The peer is disconnected, timed out, belongs to another cluster, or runs a version that does
+  /// not support the request.
   NO_ANSWER("cannot fetch hash from remote peer", false);
 
   private final String text;

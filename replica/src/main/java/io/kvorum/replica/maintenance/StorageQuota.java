@@ -8,9 +8,9 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 
-/// Limits the size of this member's store (`--quota-backend-bytes`). Each member has its own quota.
-/// A member that exhausts it raises an alarm; only this alarm goes through the log. Commands that
-/// are proposed but not yet answered count as stored. Safe for any thread.
+/// Limits the size of this member's store (`--quota-backend-bytes`). The quota is local; only the
+/// alarm raised when it is exceeded is replicated. In-flight proposals count against it.
+/// Thread-safe.
 public final class StorageQuota {
   /// Used when the flag is 0.
   public static final long DEFAULT_BYTES = 2L << 30;
@@ -22,14 +22,14 @@ public final class StorageQuota {
   private final LongSupplier storedBytes;
   private final AtomicLong inFlightBytes = new AtomicLong();
 
-  /// Creates a quota from the value of the flag: 0 means the default, and a negative value no
-  /// limit.
+  /// Creates a quota from the flag value: 0 selects the default, and a negative value disables the
+  /// quota.
   public StorageQuota(long flagBytes, LongSupplier storedBytes) {
     this.quotaBytes = flagBytes == 0 ? DEFAULT_BYTES : flagBytes;
     this.storedBytes = storedBytes;
   }
 
-  /// Estimates how many bytes a request adds to the store, by etcd's formula (spec/api.md §3.6).
+  /// Estimates the bytes that a request adds to the store, using etcd's formula (spec/api.md §3.6).
   public static long costOf(PutRequest request) {
     return PUT_OVERHEAD_BYTES + request.getKey().size() + request.getValue().size();
   }
@@ -38,8 +38,8 @@ public final class StorageQuota {
     return LEASE_BYTES;
   }
 
-  /// Returns the cost of the more expensive branch, nested transactions included. The parser has
-  /// limited their depth, so the recursion is safe.
+  /// Returns the cost of the more expensive branch, including nested transactions. The recursion is
+  /// safe because the parser limits the depth.
   public static long costOf(TxnRequest request) {
     return Math.max(costOf(request.getSuccessList()), costOf(request.getFailureList()));
   }
@@ -56,7 +56,7 @@ public final class StorageQuota {
     return bytes;
   }
 
-  /// Whether a request of this cost still fits. A request that costs nothing always fits.
+  /// Returns whether a request of this cost fits. A zero-cost request always fits.
   public boolean hasRoomFor(long costBytes) {
     return costBytes == 0
         || quotaBytes < 0
@@ -71,7 +71,7 @@ public final class StorageQuota {
     inFlightBytes.addAndGet(-costBytes);
   }
 
-  /// The quota in force; negative if there is none.
+  /// Returns the effective quota, or a negative value if it is disabled.
   public long quotaBytes() {
     return quotaBytes;
   }

@@ -16,9 +16,9 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.function.Supplier;
 
-/// Sends this member's membership changes to the leader, which may be this member or another one.
+/// Routes this member's membership changes to the leader, whether local or remote.
 ///
-/// Safe for any thread.
+/// Thread-safe.
 public final class ChangeRoute {
   private final Supplier<RaftStatus> status;
   private final LeaderChanges leader;
@@ -26,9 +26,9 @@ public final class ChangeRoute {
   private final Proposals proposals;
   private final Duration patience;
 
-  /// @param leader proposes the changes while this member leads
-  /// @param proposals is notified of changes that are certainly in no log
-  /// @param patience how long to wait for the leader's answer
+  /// @param leader proposes changes while this member is the leader
+  /// @param proposals notified of changes that were definitely not appended to any log
+  /// @param patience how long to wait for the leader's response
   public ChangeRoute(
       Supplier<RaftStatus> status,
       LeaderChanges leader,
@@ -42,9 +42,10 @@ public final class ChangeRoute {
     this.patience = patience;
   }
 
-  /// Sends a change to the leader. If the leader refuses it, [Proposals] is notified under `token`.
+  /// Sends a change to the leader. If the leader rejects it, [Proposals] is notified with `token`.
   ///
-  /// @return false if too many proposals wait already; the change is then certainly in no log
+  /// @return false if too many proposals are pending, in which case the change was not appended to
+  ///   any log
   public boolean propose(long token, ByteString command) {
     RaftStatus now = status.get();
     if (now.role() != RoleKind.LEADER) {
@@ -73,7 +74,7 @@ public final class ChangeRoute {
           @Override
           public void answered(PeerAnswer.Change answer) {
             switch (answer.obstacle()) {
-              case NONE -> {} // the outcome comes when its entry is applied
+              case NONE -> {} // the outcome is reported when the entry is applied
               case FOR_NOW -> proposals.refused(token, ProposalRefusal.CHANGE_PENDING);
               case LEARNER_NOT_READY -> refused(token, MembershipRefusal.LEARNER_NOT_READY);
               case ILLEGAL -> refused(token, MembershipRefusal.NOT_ENOUGH_STARTED);

@@ -25,15 +25,15 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Raises the version and the feature level of the cluster (spec/operations.md §5.11, decision 13).
-/// The leader does so once every member reports that its program supports them. The cluster
-/// therefore stays where it is while a member is down or has a program too old to answer.
+/// Upgrades the cluster version and feature level (spec/operations.md §5.11, decision 13). The
+/// leader does so once every member reports support for them, so the cluster is not upgraded while
+/// a member is down or too old to respond.
 ///
-/// Safe for any thread, except that one thread ticks.
+/// Thread-safe, but [#tick] must be called from a single thread.
 public final class ClusterVersions {
   private static final Logger log = LoggerFactory.getLogger(ClusterVersions.class);
 
-  /// Short enough for an upgrade to take effect within some four seconds, an election included.
+  /// Short enough for an upgrade to take effect within about four seconds, including an election.
   private static final Duration INTERVAL = Duration.ofSeconds(2);
 
   private final PeerAnswer.Version own;
@@ -42,11 +42,11 @@ public final class ClusterVersions {
   private final PeerPoll peers;
   private final Proposals proposals;
   private final AtomicBoolean isUnderWay = new AtomicBoolean();
-  private long askedNanos; // written by the thread that ticks
+  private long askedNanos; // written only by tick()
 
-  /// @param own the API version and feature level that this member's program supports
-  /// @param cluster the cluster's state as of the last applied batch
-  /// @param status this member's status, as its Raft node last published it
+  /// @param own the API version and feature level supported by this build
+  /// @param cluster supplies the cluster state as of the last applied batch
+  /// @param status supplies the Raft node's latest published status
   public ClusterVersions(
       PeerAnswer.Version own,
       Supplier<ClusterState> cluster,
@@ -60,12 +60,11 @@ public final class ClusterVersions {
     this.proposals = proposals;
   }
 
-  /// Returns the version and level to which the cluster can be raised. Empty if it has reached them
-  /// already, or if a member has not answered.
+  /// Returns the version and feature level that the cluster can be upgraded to, or empty if it is
+  /// up to date or a member has not responded.
   ///
-  /// @param now the version and level that the cluster has reached
-  /// @param members what the program of each member supports; empty for a member that has not
-  ///   answered
+  /// @param now the cluster's current version and feature level
+  /// @param members the version supported by each member; empty for a member that has not responded
   static Optional<ClusterVersion> raised(
       ClusterVersion now, Collection<Optional<PeerAnswer.Version>> members) {
     if (members.stream().anyMatch(Optional::isEmpty)) {
@@ -91,8 +90,8 @@ public final class ClusterVersions {
     return next.build().equals(now) ? Optional.empty() : Optional.of(next.build());
   }
 
-  /// Asks the other members for their versions if this member leads and its own program supports
-  /// more than the cluster has reached. Called a few times per second.
+  /// Polls the peers for their versions if this member is the leader and supports more than the
+  /// current cluster version or feature level. Called a few times per second.
   public void tick(long nowNanos) {
     ClusterState state = cluster.get();
     if (state.version().isEmpty()

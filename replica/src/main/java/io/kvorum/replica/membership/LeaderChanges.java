@@ -24,14 +24,13 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
 
-/// Proposes membership changes on the leader. Only the leader can check them all, because only it
-/// knows how much of the log the other members hold.
+/// Proposes membership changes on the leader, the only member that knows every follower's
+/// replication progress and can therefore validate them fully.
 ///
-/// Raft reports a change that it refuses, but not one that it accepts. So this class passes a
-/// refusal on to the peer that has asked for the change. If none has come after two ticks, it
-/// answers that no obstacle is known.
+/// Raft reports rejected changes but not accepted ones. A rejection is relayed to the requesting
+/// peer; if none arrives within two ticks, the peer is told that the change has not been rejected.
 ///
-/// Safe for any thread.
+/// Thread-safe.
 public final class LeaderChanges {
   private final Leadership raft;
   private final Map<Long, Asked> asked = new ConcurrentHashMap<>();
@@ -42,9 +41,9 @@ public final class LeaderChanges {
     this.raft = raft;
   }
 
-  /// A change that a peer asked for.
+  /// A change requested by a peer.
   ///
-  /// @param untilTick the tick at which the peer gets the answer that no obstacle is known
+  /// @param untilTick the tick at which to respond with [Obstacle#NONE]
   private record Asked(
       long untilTick, Executor replies, PeerHandler.Reply<PeerAnswer.Change> reply) {
     void answer(Obstacle obstacle) {
@@ -52,19 +51,20 @@ public final class LeaderChanges {
     }
   }
 
-  /// Returns why this leader must not propose the change; empty if it may.
+  /// Validates the change on the leader and returns the reason to reject it, if any.
   Optional<MembershipRefusal> refusal(ByteString command) {
     return Reconfiguration.ofLeader(changeOf(command), raft.status(), raft.matchedIndexes());
   }
 
-  /// Proposes a change that this member asks for. Raft reports a refusal under `token`.
+  /// Proposes a locally requested change. Raft reports a rejection under `token`.
   ///
-  /// @return false if too many proposals wait already; the change is then certainly in no log
+  /// @return false if the proposal queue is full, in which case the change was not appended to any
+  ///   log
   boolean propose(long token, ByteString command) {
     return raft.proposeChange(token, configChange(changeOf(command)), command);
   }
 
-  /// Proposes a change that a peer asks for.
+  /// Proposes a change forwarded by a peer.
   public void propose(
       ByteString command, Executor replies, PeerHandler.Reply<PeerAnswer.Change> reply) {
     if (raft.status().role() != RoleKind.LEADER) {
@@ -87,10 +87,9 @@ public final class LeaderChanges {
     }
   }
 
-  /// Tells the peer that asked for the change with this token that Raft has refused it. The thread
-  /// `raft` calls this.
+  /// Relays Raft's rejection to the peer that requested the change. Called on the `raft` thread.
   ///
-  /// @return false if no peer's change has this token
+  /// @return false if `token` does not belong to a forwarded change
   public boolean refused(long token, ProposalRefusal refusal) {
     Asked change = asked.remove(token);
     if (change == null) {
@@ -105,7 +104,8 @@ public final class LeaderChanges {
     return true;
   }
 
-  /// Answers the peers whose changes Raft has not refused in time. Called a few times per second.
+  /// Responds to peers whose changes were not rejected by the deadline. Called a few times per
+  /// second.
   public void tick() {
     long now = ticks.incrementAndGet();
     asked.forEach(
@@ -116,8 +116,8 @@ public final class LeaderChanges {
         });
   }
 
-  /// Returns whether a peer may ask for this change. It may not ask for one that this version does
-  /// not know, nor for the forced change that leaves one member alone in the cluster.
+  /// Returns whether a peer is allowed to request this change. Unknown change types and the
+  /// `--force-new-cluster` change are not allowed.
   private static boolean isChange(ByteString command) {
     try {
       return switch (changeOf(command).getChangeCase()) {
@@ -133,8 +133,8 @@ public final class LeaderChanges {
     return CommandCodec.decode(command).getMemberChange();
   }
 
-  /// Translates a change for Raft. It concerns a single member, so it takes effect without a joint
-  /// configuration (raft-M4).
+  /// Converts a change to its Raft equivalent. Single-member changes do not need joint consensus
+  /// (raft-M4).
   private static ConfigChange configChange(MemberChange change) {
     Step step =
         switch (change.getChangeCase()) {
@@ -147,7 +147,8 @@ public final class LeaderChanges {
           case REMOVED -> new Step.Remove(new MemberId(change.getRemoved()));
           case PROMOTED -> new Step.AddVoter(new MemberId(change.getPromoted()));
           case ALONE, CHANGE_NOT_SET ->
-              throw new IllegalArgumentException("not to be proposed: " + change.getChangeCase());
+              throw new IllegalArgumentException(
+                  "change cannot be proposed: " + change.getChangeCase());
         };
     return new ConfigChange.Alter(List.of(step), Transition.AUTOMATIC);
   }

@@ -17,14 +17,14 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Hands the leadership to another member, and reports when that member leads (thesis §3.10).
+/// Transfers leadership to another member and reports the outcome (thesis §3.10).
 ///
-/// Safe for any thread.
+/// Thread-safe.
 public final class LeadershipMoves {
   private static final Logger log = LoggerFactory.getLogger(LeadershipMoves.class);
 
-  /// For how many heartbeats this member refuses late proposals after it has handed over the
-  /// leadership.
+  /// The number of heartbeat intervals to keep rejecting late proposals after a leadership
+  /// transfer.
   private static final int LATECOMER_HEARTBEATS = 5;
 
   private final MemberId self;
@@ -32,10 +32,11 @@ public final class LeadershipMoves {
   private final Supplier<ClusterState> cluster;
   private final Connections connections;
   private final Duration patience;
-  private final AtomicLong lastToken = new AtomicLong(); // negative, unlike the tokens of proposals
+  private final AtomicLong lastToken =
+      new AtomicLong(); // negative, so as not to collide with proposal tokens
   private final List<Move> open = new CopyOnWriteArrayList<>();
 
-  /// @param patience the time after which a requested move has failed
+  /// @param patience the timeout for a transfer
   public LeadershipMoves(
       MemberId self,
       Leadership raft,
@@ -49,21 +50,21 @@ public final class LeadershipMoves {
     this.patience = patience;
   }
 
-  /// How a move has ended.
+  /// The outcome of a transfer.
   public enum Outcome {
-    /// The target leads.
+    /// The target is now the leader.
     DONE,
-    /// This member does not lead, so it cannot hand over the leadership.
+    /// This member is not the leader.
     NOT_LEADER,
-    /// The target is not a voter of the cluster.
+    /// The target is not a voting member.
     BAD_TARGET,
-    /// The target did not become the leader in time. This member may still lead.
+    /// The target did not become leader in time. This member may still be the leader.
     TIMED_OUT
   }
 
   private record Move(MemberId target, CompletableFuture<Outcome> outcome) {}
 
-  /// Hands the leadership to `target`. Any thread may complete the result.
+  /// Transfers leadership to `target`. The future may complete on any thread.
   public CompletableFuture<Outcome> moveTo(MemberId target) {
     if (raft.status().role() != RoleKind.LEADER) {
       return CompletableFuture.completedFuture(Outcome.NOT_LEADER);
@@ -85,8 +86,8 @@ public final class LeadershipMoves {
     return move.outcome();
   }
 
-  /// Completes the moves whose target leads according to `status`. The thread `raft` calls it
-  /// whenever the status changes.
+  /// Completes the transfers whose target is now the leader. Called on the `raft` thread on every
+  /// status change.
   public void statusChanged(RaftStatus status) {
     for (Move move : open) {
       if (status.leader().equals(Optional.of(move.target()))) {
@@ -95,9 +96,9 @@ public final class LeadershipMoves {
     }
   }
 
-  /// Hands over the leadership before the member stops, so that the others need not wait for an
-  /// election timeout. Returns when the move has ended, or at once if this member does not lead or
-  /// no other voter is eligible.
+  /// Transfers leadership before shutdown so that the cluster does not have to wait for an election
+  /// timeout. Blocks until the transfer finishes. Returns immediately if this member is not the
+  /// leader or no other voter is eligible.
   public void handOver(Duration electionTimeout, Duration heartbeatInterval) {
     Optional<MemberId> successor = successor();
     if (successor.isEmpty()) {
@@ -108,17 +109,16 @@ public final class LeadershipMoves {
         moveTo(successor.get())
             .completeOnTimeout(
                 Outcome.TIMED_OUT,
-                electionTimeout.toMillis(), // Raft itself gives up then (raft-L4)
+                electionTimeout.toMillis(), // Raft aborts the transfer after this long (raft-L4)
                 TimeUnit.MILLISECONDS)
             .join();
     log.atInfo().addKeyValue("outcome", outcome).log("leadership transfer finished");
     refuseLatecomers(heartbeatInterval);
   }
 
-  /// Keeps this member running for a few more heartbeats. The other members send it their proposals
-  /// until they learn of the new leader. While it runs, it refuses them, and they are proposed
-  /// again to the new leader. If it had stopped, nobody could tell the client whether its request
-  /// was done.
+  /// Delays shutdown by a few heartbeats. Followers keep forwarding proposals here until they learn
+  /// of the new leader. Rejecting those proposals lets followers retry them safely; if this member
+  /// had already exited, their outcome would be unknown.
   private static void refuseLatecomers(Duration heartbeat) {
     try {
       Thread.sleep(heartbeat.multipliedBy(LATECOMER_HEARTBEATS));
@@ -127,8 +127,8 @@ public final class LeadershipMoves {
     }
   }
 
-  /// Returns the voter that has been connected for longest, among those whose disk is not stalled;
-  /// empty if there is none or this member does not lead.
+  /// Returns the longest-connected voter whose disk is not stalled, or empty if there is none or
+  /// this member is not the leader.
   private Optional<MemberId> successor() {
     if (raft.status().role() != RoleKind.LEADER) {
       return Optional.empty();

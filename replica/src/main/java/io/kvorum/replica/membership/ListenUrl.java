@@ -7,15 +7,15 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.TreeSet;
 
-/// A URL to listen on, or to tell others. `text` is the URL as the operator wrote it: the member
-/// list shows it, and ids are derived from it.
+/// A listen or advertise URL. `text` is the URL exactly as configured; it appears in the member
+/// list and is used to derive IDs.
 ///
-/// For `unix` and `unixs`, `host` is the whole path of the socket, and `port` is 0.
+/// For `unix` and `unixs`, `host` is the full socket path and `port` is 0.
 public record ListenUrl(Scheme scheme, String host, int port, String text)
     implements Comparable<ListenUrl> {
   private static final int MAX_PORT = 65_535;
 
-  /// The transports a URL may name.
+  /// The supported URL schemes.
   public enum Scheme {
     HTTP,
     HTTPS,
@@ -36,14 +36,14 @@ public record ListenUrl(Scheme scheme, String host, int port, String text)
     }
   }
 
-  /// Thrown for a text that is not a URL to listen on. The message is etcd's.
+  /// Thrown for a malformed URL. The message matches etcd's.
   public static final class BadUrl extends Exception {
     public BadUrl(String message) {
       super(message);
     }
   }
 
-  /// Whether `text` is a single valid URL.
+  /// Returns whether `text` is a single valid URL.
   public static boolean isUrl(String text) {
     try {
       of(text);
@@ -53,7 +53,7 @@ public record ListenUrl(Scheme scheme, String host, int port, String text)
     }
   }
 
-  /// Why `text` is no list of URLs, in etcd's words; empty if it is one.
+  /// Returns etcd's error message if `text` is not a valid URL list.
   public static Optional<String> problemWith(String text) {
     try {
       listOf(text);
@@ -63,8 +63,7 @@ public record ListenUrl(Scheme scheme, String host, int port, String text)
     }
   }
 
-  /// Parses URLs that are separated by commas; an empty text is an empty list. The result is sorted
-  /// and has no duplicates.
+  /// Parses a comma-separated, possibly empty list of URLs. The result is sorted and deduplicated.
   public static List<ListenUrl> listOf(String text) throws BadUrl {
     TreeSet<ListenUrl> urls = new TreeSet<>();
     if (!text.isEmpty()) {
@@ -127,7 +126,7 @@ public record ListenUrl(Scheme scheme, String host, int port, String text)
     return Integer.parseInt(digits);
   }
 
-  /// `host:port`, or the path of the socket file.
+  /// Returns `host:port`, or the path of a Unix domain socket.
   public String address() {
     if (scheme.isSocketFile()) {
       return host;

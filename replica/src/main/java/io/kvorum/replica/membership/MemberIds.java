@@ -8,26 +8,26 @@ import java.security.NoSuchAlgorithmException;
 import java.util.Collection;
 import java.util.List;
 
-/// Derives the ids of members and clusters as etcd does, so that scripts which predict them keep
+/// Derives member and cluster IDs the same way etcd does, so that scripts that predict them keep
 /// working.
 public final class MemberIds {
   private MemberIds() {}
 
-  /// The id of a founding member: the first 8 bytes, big-endian, of SHA-1 over its sorted peer URLs
-  /// and the cluster token.
+  /// Returns the ID of an initial member: the first 8 bytes, big-endian, of the SHA-1 of its sorted
+  /// peer URLs and the cluster token.
   public static MemberId ofFounder(Collection<String> peerUrls, String clusterToken) {
     String text = String.join("", peerUrls.stream().sorted().toList()) + clusterToken;
     return new MemberId(first8(text.getBytes(StandardCharsets.UTF_8)));
   }
 
-  /// The id of a member that is added later. It is derived from the time in seconds in place of the
+  /// Returns the ID of a member added at runtime, using the Unix time in seconds in place of the
   /// token.
   static MemberId ofAdded(Collection<String> peerUrls, long unixSeconds) {
     return ofFounder(peerUrls, Long.toString(unixSeconds));
   }
 
-  /// The id of a cluster: the first 8 bytes of SHA-1 over its founders' ids, ascending, 8 bytes
-  /// big-endian each.
+  /// Returns the cluster ID: the first 8 bytes of the SHA-1 of the initial member IDs, in ascending
+  /// order and encoded as 8 big-endian bytes each.
   public static long ofCluster(Collection<MemberId> founders) {
     List<Long> ids = founders.stream().map(MemberId::value).sorted(Long::compareUnsigned).toList();
     ByteBuffer bytes = ByteBuffer.allocate(Long.BYTES * ids.size());
@@ -35,8 +35,7 @@ public final class MemberIds {
     return first8(bytes.array());
   }
 
-  /// Returns URLs in the form from which ids are derived: as they were written, sorted, without
-  /// duplicates.
+  /// Returns the URL strings that IDs are derived from: verbatim, sorted and deduplicated.
   public static List<String> texts(Collection<ListenUrl> urls) {
     return urls.stream().map(ListenUrl::text).sorted().distinct().toList();
   }
@@ -45,7 +44,7 @@ public final class MemberIds {
     try {
       return ByteBuffer.wrap(MessageDigest.getInstance("SHA-1").digest(bytes)).getLong();
     } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("every Java platform has SHA-1", e);
+      throw new IllegalStateException("SHA-1 is not available", e);
     }
   }
 }

@@ -11,9 +11,9 @@ import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Reads and writes the page `/members` of a peer port in etcd's format: a list of objects with
-/// `id` (decimal), `peerURLs`, `name`, `clientURLs` and `isLearner`. Fields that are empty or false
-/// are left out.
+/// Encodes and decodes the body of the `/members` peer endpoint in etcd's format: a JSON array of
+/// objects with `id` (decimal), `peerURLs`, `name`, `clientURLs` and `isLearner`. Empty and false
+/// fields are omitted.
 public final class MemberListJson {
   private static final JsonFactory JSON = new JsonFactory();
 
@@ -28,18 +28,18 @@ public final class MemberListJson {
       }
       json.writeEndArray();
     } catch (IOException e) {
-      throw new UncheckedIOException("a string cannot be written", e);
+      throw new UncheckedIOException("failed to encode JSON", e);
     }
     return text.toString();
   }
 
-  /// Returns one element of the list.
+  /// Encodes a single member.
   public static String write(Member member) {
     StringWriter text = new StringWriter();
     try (JsonGenerator json = JSON.createGenerator(text)) {
       write(json, member);
     } catch (IOException e) {
-      throw new UncheckedIOException("a string cannot be written", e);
+      throw new UncheckedIOException("failed to encode JSON", e);
     }
     return text.toString();
   }
@@ -67,17 +67,17 @@ public final class MemberListJson {
     }
   }
 
-  /// Reads the page, and ignores unknown fields.
+  /// Parses a member list, ignoring unknown fields.
   ///
-  /// @throws IOException if it is not such a list
+  /// @throws IOException if the input is malformed
   public static List<Member> read(String text) throws IOException {
     List<Member> members = new ArrayList<>();
     try (JsonParser json = JSON.createParser(text)) {
-      expect(json.nextToken() == JsonToken.START_ARRAY, "no list of members");
+      expect(json.nextToken() == JsonToken.START_ARRAY, "expected a member list");
       while (json.nextToken() == JsonToken.START_OBJECT) {
         members.add(readMember(json));
       }
-      expect(json.currentToken() == JsonToken.END_ARRAY, "no end of the list of members");
+      expect(json.currentToken() == JsonToken.END_ARRAY, "unterminated member list");
     }
     return List.copyOf(members);
   }
@@ -96,7 +96,7 @@ public final class MemberListJson {
         default -> json.skipChildren();
       }
     }
-    expect(member.getId() != 0, "a member without an id");
+    expect(member.getId() != 0, "missing member id");
     return member.build();
   }
 
@@ -104,7 +104,7 @@ public final class MemberListJson {
     try {
       return Long.parseUnsignedLong(json.getText());
     } catch (NumberFormatException e) {
-      throw new IOException("a member id is no number: " + json.getText(), e);
+      throw new IOException("invalid member id: " + json.getText(), e);
     }
   }
 

@@ -20,9 +20,9 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 
-/// Executes the commands that change the members, their attributes and the cluster version.
+/// Executes the commands that change the membership, member attributes and the cluster version.
 ///
-/// Owned by the thread `apply`.
+/// Confined to the `apply` thread.
 public final class MembershipCommands {
   private Membership membership;
   private Optional<io.kvorum.replica.proto.storage.ClusterVersion> version;
@@ -40,8 +40,8 @@ public final class MembershipCommands {
     return version;
   }
 
-  /// Stores the name and the client URLs that a member has announced. If the member was removed in
-  /// the meantime, nothing changes.
+  /// Stores the name and client URLs published by a member. Does nothing if the member has since
+  /// been removed.
   public ApplyResult execute(MemberAttributes attributes, Execution execution) {
     find(attributes.getMemberId())
         .ifPresent(
@@ -76,9 +76,9 @@ public final class MembershipCommands {
     return applied(execution);
   }
 
-  /// Adds, removes or promotes a member, or makes one member the only one. The members may have
-  /// changed since the change was proposed, so it is checked again here. If it is refused, nothing
-  /// changes.
+  /// Adds, removes or promotes a member, or forces a single-member cluster. The change is
+  /// revalidated because the membership may have changed since it was proposed. A rejected change
+  /// has no effect.
   public ApplyResult execute(MemberChange change, Execution execution) {
     Optional<MembershipRefusal> refusal = refusal(change);
     if (refusal.isPresent()) {
@@ -93,13 +93,13 @@ public final class MembershipCommands {
           case ALONE -> with(change.getAlone());
           case CHANGE_NOT_SET ->
               throw new ProgramOutdated(
-                  "entry " + execution.entry() + " changes the membership in an unknown way");
+                  "entry " + execution.entry() + " contains an unknown membership change");
         },
         execution);
     return applied(execution);
   }
 
-  /// Stores the version that the cluster has reached. Neither it nor the level ever falls.
+  /// Stores the cluster version. Neither the version nor the feature level ever decreases.
   public ApplyResult execute(ClusterVersion request, Execution execution) {
     FeatureLevel.check(request.getFeatureLevel());
     ClusterVersion reached = version.map(before -> higher(before, request)).orElse(request);
@@ -204,9 +204,9 @@ public final class MembershipCommands {
         .build();
   }
 
-  /// Returns a membership in which this member is the only one, with a vote. All other members
-  /// count as removed. If the cluster had removed this member before, it belongs to it again,
-  /// because from now on its own log is the log of the cluster.
+  /// Returns a membership with the given member as the sole voter and all others marked as removed.
+  /// If the member itself had been removed, it is reinstated, because its log is now the cluster's
+  /// log.
   private Membership with(MemberChange.Alone alone) {
     Member only =
         find(alone.getId())
@@ -240,7 +240,7 @@ public final class MembershipCommands {
     return new ApplyResult.Rejected(new Rejection.Membership(refusal));
   }
 
-  /// The result contains no members. The service reads them from the published [ClusterState].
+  /// The result omits the member list; the service reads it from the published [ClusterState].
   private static ApplyResult applied(Execution execution) {
     return new ApplyResult.Applied(MemberChange.getDefaultInstance(), execution.batch().head());
   }

@@ -8,24 +8,23 @@ import io.kvorum.replica.command.FeatureLevel;
 import java.io.IOException;
 import java.util.Optional;
 
-/// The version and feature level that a running cluster has reached, according to the page
-/// `/version` of a peer port.
+/// The version and feature level of a running cluster, as reported by the `/version` peer endpoint.
 ///
-/// @param version the version; empty until the cluster has decided on one
-/// @param featureLevel the level, which is the first one if the member is too old to report it
+/// @param version empty until the cluster version has been decided
+/// @param featureLevel defaults to the initial level if the member is too old to report one
 public record ReachedVersion(Optional<ApiVersion> version, int featureLevel) {
   private static final JsonFactory JSON = new JsonFactory();
   private static final ApiVersion OLDEST = new ApiVersion(3, 0);
 
-  /// Reads the page, and ignores unknown fields.
+  /// Parses the response body, ignoring unknown fields.
   ///
-  /// @throws IOException if the text is not such a page
+  /// @throws IOException if the body is malformed
   public static ReachedVersion read(String text) throws IOException {
     Optional<ApiVersion> version = Optional.empty();
     int level = FeatureLevel.FIRST;
     try (JsonParser json = JSON.createParser(text)) {
       if (json.nextToken() != JsonToken.START_OBJECT) {
-        throw new IOException("no object with versions");
+        throw new IOException("expected a JSON object");
       }
       while (json.nextToken() == JsonToken.FIELD_NAME) {
         String field = json.currentName();
@@ -40,7 +39,7 @@ public record ReachedVersion(Optional<ApiVersion> version, int featureLevel) {
     return new ReachedVersion(version, level);
   }
 
-  /// Returns whether a member may join whose program supports no more than this version and level.
+  /// Returns whether a member whose binary supports up to this version and feature level can join.
   public boolean admits(ApiVersion own, int ownLevel) {
     return featureLevel <= ownLevel
         && version

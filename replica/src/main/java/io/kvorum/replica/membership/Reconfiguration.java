@@ -13,21 +13,20 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
 
-/// Checks changes of the membership before they are proposed, so that none costs the cluster its
-/// quorum (spec/operations.md §5.6). When a change is applied, the state machine repeats the checks
-/// that depend on the log alone.
+/// Validates membership changes before they are proposed, to prevent quorum loss
+/// (spec/operations.md §5.6). Checks that depend only on the log are repeated by the state machine
+/// at apply time.
 ///
-/// Safe for any thread.
+/// Thread-safe.
 public final class Reconfiguration {
   /// How long a member must have been connected to count as healthy.
   private static final Duration HEALTHY = Duration.ofSeconds(5);
 
-  /// A learner that has been disconnected for so long no longer counts against the limit on
-  /// learners. The limit exists because the leader sends data to each of them; this one gets none,
-  /// and may never return.
+  /// A learner disconnected for this long no longer counts toward the learner limit. The limit
+  /// bounds the leader's replication load, and such a learner adds none and may never return.
   private static final Duration GONE = Duration.ofMinutes(1);
 
-  /// The share of the leader's log, in percent, that a learner must hold before it may vote.
+  /// The percentage of the leader's log that a learner must have replicated to be promoted.
   private static final int READY_PERCENT = 90;
 
   private final MemberId self;
@@ -49,14 +48,14 @@ public final class Reconfiguration {
     this.connections = connections;
   }
 
-  /// Returns why members must not have these peer URLs; empty if they may.
+  /// Validates peer URLs and returns the reason to reject them, if any.
   public static Optional<MembershipRefusal> ofUrls(List<String> peerUrls) {
     return peerUrls.isEmpty() || !peerUrls.stream().allMatch(ListenUrl::isUrl)
         ? Optional.of(MembershipRefusal.BAD_URLS)
         : Optional.empty();
   }
 
-  /// Returns the change that adds a member.
+  /// Builds the change that adds a member.
   public MemberChange addition(List<String> peerUrls, boolean isLearner, long unixSeconds) {
     List<String> sorted = peerUrls.stream().sorted().distinct().toList();
     return MemberChange.newBuilder()
@@ -77,13 +76,13 @@ public final class Reconfiguration {
             .count();
   }
 
-  /// Returns why the change must not be proposed now; empty if it may.
+  /// Returns the reason to reject the change in the current cluster state, if any.
   public Optional<MembershipRefusal> refusal(MemberChange change) {
     return switch (change.getChangeCase()) {
       case ADDED -> ofAddition(change.getAdded());
       case REMOVED -> ofRemoval(change.getRemoved());
       case PROMOTED -> ofPromotion(change.getPromoted());
-      case ALONE, CHANGE_NOT_SET -> Optional.empty(); // no request leads to it
+      case ALONE, CHANGE_NOT_SET -> Optional.empty(); // never produced by a client request
     };
   }
 
@@ -93,13 +92,13 @@ public final class Reconfiguration {
     }
     List<Member> voters = voters();
     if (voters.size() == 1 && (added.getLearner() || started(voters) == 1)) {
-      return Optional.empty(); // otherwise it could never get a second member
+      return Optional.empty(); // otherwise a single-member cluster could never grow
     }
     int grownMajority = majorityOf(voters.size() + 1);
     if (!added.getLearner() && started(voters) < grownMajority) {
       return Optional.of(MembershipRefusal.NOT_ENOUGH_STARTED);
     }
-    // A learner will soon become a voter, so it is already counted as one here.
+    // Count a learner as a voter, since it is expected to be promoted soon.
     return healthy(voters) < grownMajority
         ? Optional.of(MembershipRefusal.UNHEALTHY)
         : Optional.empty();
@@ -136,10 +135,10 @@ public final class Reconfiguration {
         : Optional.empty();
   }
 
-  /// Returns why the leader must not propose this change; empty if it may. Only the leader can
-  /// tell, because only it knows how much of the log the other members hold.
+  /// Runs the checks that only the leader can perform, because they need replication progress.
+  /// Returns the reason to reject the change, if any.
   ///
-  /// @param matched the last index of the leader's log that each other member holds
+  /// @param matched the match index of each other member
   public static Optional<MembershipRefusal> ofLeader(
       MemberChange change, RaftStatus leader, Map<MemberId, Long> matched) {
     if (!change.hasPromoted()) {

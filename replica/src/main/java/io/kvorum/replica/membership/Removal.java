@@ -9,14 +9,14 @@ import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Ends a member that was removed from its cluster. The member stays until the others can go on
-/// without it, but no longer than a minute (decision 21).
+/// Shuts down a member that has been removed from the cluster. The member keeps running until the
+/// others can make progress without it, for up to one minute (decision 21).
 ///
-/// Safe for any thread.
+/// Thread-safe.
 public final class Removal {
   private static final Logger log = LoggerFactory.getLogger(Removal.class);
 
-  /// Long enough for another member to restart after a crash and to learn of the removal.
+  /// Long enough for another member to recover from a crash and learn of the removal.
   static final Duration LONGEST_STAY = Duration.ofMinutes(1);
 
   private final LongSupplier nanoClock;
@@ -32,13 +32,13 @@ public final class Removal {
   @GuardedBy("lock")
   private boolean hasEnded;
 
-  /// @param end called once, when the member should end
+  /// @param end called once, when the member should shut down
   public Removal(LongSupplier nanoClock, Runnable end) {
     this.nanoClock = nanoClock;
     this.end = end;
   }
 
-  /// Records that this member has applied its own removal.
+  /// Called when this member has applied its own removal.
   public void applied() {
     synchronized (lock) {
       begin();
@@ -47,8 +47,7 @@ public final class Removal {
     endIfDue(nanoClock.getAsLong());
   }
 
-  /// Records that `member` refuses this one because it was removed from the cluster, in which
-  /// `voters` now vote.
+  /// Called when `member` rejects this member as removed. `voters` is the current set of voters.
   public void refusedBy(MemberId member, Set<MemberId> voters) {
     synchronized (lock) {
       begin();
@@ -68,8 +67,8 @@ public final class Removal {
     }
   }
 
-  /// Ends the member if the others no longer need it or its time is up. Called a few times per
-  /// second.
+  /// Triggers shutdown if the other members no longer need this one or the grace period has
+  /// expired. Called a few times per second.
   public void endIfDue(long nowNanos) {
     synchronized (lock) {
       boolean isDue =

@@ -20,8 +20,8 @@ import io.kvorum.replica.proto.peer.VersionAnswer;
 import io.kvorum.replica.proto.peer.VersionQuestion;
 import java.util.Optional;
 
-/// Translates questions and answers to the messages of `call.proto` and back. It does not trust
-/// what it reads: a malformed message gives an empty result. Pure.
+/// Converts peer requests and responses to and from the messages in `call.proto`. Input is
+/// untrusted: a malformed message decodes to an empty result. Stateless.
 final class CallCodec {
   private CallCodec() {}
 
@@ -40,7 +40,7 @@ final class CallCodec {
     };
   }
 
-  /// Returns empty for a question that only a later version knows.
+  /// Returns empty for a request type introduced in a later version.
   static Optional<PeerQuestion<?>> read(Question wire) {
     return switch (wire.getQuestionCase()) {
       case KEEP_ALIVE ->
@@ -89,7 +89,7 @@ final class CallCodec {
     };
   }
 
-  /// Returns empty for a refusal, and for a malformed answer.
+  /// Returns empty for a rejection or a malformed response.
   static Optional<PeerAnswer> read(Answer wire) {
     return switch (wire.getAnswerCase()) {
       case KEEP_ALIVE -> keepAlive(wire.getKeepAlive());
@@ -165,8 +165,8 @@ final class CallCodec {
         .build();
   }
 
-  /// Returns why an answer could not be read: the peer refused, or it sent something that this
-  /// version does not understand.
+  /// Returns the failure for a response that did not decode: either the peer rejected the request,
+  /// or it sent something that this version does not understand.
   static CallFailure failure(Answer wire) {
     if (!wire.hasRefusal()) {
       return new CallFailure.NoAnswer();

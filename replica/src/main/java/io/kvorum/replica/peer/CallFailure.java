@@ -1,30 +1,30 @@
 package io.kvorum.replica.peer;
 
-/// Why a question to another member got no answer, and what the asker may conclude.
+/// Why a peer request failed, and what the caller can assume about its effect.
 public sealed interface CallFailure {
-  /// The question was not sent, so the peer has done nothing. There is no connection, too many
-  /// questions wait, or this member stops.
+  /// The request was not sent, so it had no effect. There is no connection, too many requests are
+  /// pending, or this member is shutting down.
   record NotSent() implements CallFailure {}
 
-  /// The question timed out, or the connection was lost. The peer may have done what it was asked.
+  /// The request timed out or the connection was lost. The peer may have executed it.
   record NoAnswer() implements CallFailure {}
 
-  /// The peer refused, and says that it has done nothing.
+  /// The peer rejected the request without executing it.
   record Refused(Refusal why) implements CallFailure {}
 
-  /// Why a member refuses a question.
+  /// The reason a peer rejected a request.
   enum Refusal {
-    /// The question is of a later version than the member that was asked.
+    /// The request type is newer than the peer's version.
     UNSUPPORTED,
-    /// The member that was asked does not lead, or cannot prove that it does.
+    /// The peer is not the leader or cannot confirm its leadership.
     NOT_LEADER,
-    /// The member that was asked has itself waited too long for something.
+    /// The request timed out on the peer.
     TIMED_OUT,
-    /// Too many questions wait at the member that was asked.
+    /// The peer has too many pending requests.
     OVERLOADED,
-    /// The member that was asked is stopping.
+    /// The peer is shutting down.
     STOPPED,
-    /// A reason that only a later version knows.
+    /// A reason introduced in a later version.
     OTHER
   }
 }

@@ -10,10 +10,10 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.LongSupplier;
 
-/// Records which peers are connected, and since when. A peer counts as connected only while
-/// messages go in both directions, because one alone carries no answers.
+/// Tracks which peers are connected, and since when. A peer counts as connected only while both
+/// directions are up, since a one-way link cannot carry responses.
 ///
-/// The event loop of the peers writes it; any thread may read it.
+/// Updated on the peer event loop; reads are thread-safe.
 public final class Connections {
   private final LongSupplier nanoClock;
   private final Map<MemberId, Map<Direction, Long>> since = new ConcurrentSkipListMap<>();
@@ -23,8 +23,7 @@ public final class Connections {
     this.nanoClock = nanoClock;
   }
 
-  /// Sets the peers that should be connected. From now on, [#isMissingFor] reports these and no
-  /// others.
+  /// Sets the peers that are expected to be connected. [#isMissingFor] only reports these.
   public void expect(Set<MemberId> peers) {
     missingSince.keySet().retainAll(peers);
     peers.forEach(peer -> missingSince.putIfAbsent(peer, nanoClock.getAsLong()));
@@ -54,12 +53,12 @@ public final class Connections {
         });
   }
 
-  /// Returns whether the peer has been connected for at least this long without a break.
+  /// Returns whether the peer has been continuously connected for at least `duration`.
   public boolean isConnectedFor(MemberId peer, Duration duration) {
     return upTime(peer).filter(up -> up.compareTo(duration) >= 0).isPresent();
   }
 
-  /// Returns whether a peer that should be connected has been missing for at least this long.
+  /// Returns whether an expected peer has been disconnected for at least `duration`.
   public boolean isMissingFor(MemberId peer, Duration duration) {
     Long from = missingSince.get(peer);
     return from != null
@@ -67,7 +66,7 @@ public final class Connections {
         && nanoClock.getAsLong() - from >= duration.toNanos();
   }
 
-  /// Returns how long the peer has been connected; empty if it is not.
+  /// Returns how long the peer has been connected, or empty if it is not connected.
   public Optional<Duration> upTime(MemberId peer) {
     Map<Direction, Long> directions = since.getOrDefault(peer, Map.of());
     if (directions.size() < Direction.values().length) {

@@ -13,12 +13,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/// Questions and answers that wait to be sent. Those for one member are collected until the next
-/// [#take] and then sent in one note, or in as few as the maximum length of a note allows.
+/// Buffers outbound peer requests and responses. Each [#take] packs those for the same member into
+/// as few messages as the maximum message size allows.
 ///
-/// The limits on open calls and held questions also bound what waits here. Safe for any thread.
+/// The buffer is bounded indirectly, by the limits on in-flight outbound and inbound requests.
+/// Thread-safe.
 final class OutgoingNotes {
-  /// The most bytes that precede a field: two for its tag and three for its length.
+  /// The maximum encoding overhead of a field: two bytes for the tag and three for the length.
   private static final int FIELD_BYTES = 5;
 
   private final Object lock = new Object();
@@ -26,7 +27,7 @@ final class OutgoingNotes {
   @GuardedBy("lock")
   private Map<MemberId, Waiting> waiting = new TreeMap<>();
 
-  /// A note to be sent to one member.
+  /// A message and its recipient.
   record Addressed(MemberId to, Note note) {}
 
   void add(MemberId to, Question question) {
@@ -43,7 +44,7 @@ final class OutgoingNotes {
     }
   }
 
-  /// Removes and returns everything that waits, in order for each member.
+  /// Drains the buffer, preserving the order for each member.
   List<Addressed> take() {
     Map<MemberId, Waiting> taken;
     synchronized (lock) {
@@ -85,7 +86,7 @@ final class OutgoingNotes {
   private static void checkLength(MessageLite part) {
     Invariant.check(
         FIELD_BYTES + part.getSerializedSize() <= WireCodec.NOTE_BYTES,
-        "%d bytes do not fit a note",
+        "%d bytes exceed the maximum peer message size",
         part.getSerializedSize());
   }
 

@@ -4,49 +4,48 @@ import io.kvorum.lease.KeepAliveResult;
 import io.kvorum.lease.TimeToLiveResult;
 import io.kvorum.mvcc.HashResult;
 
-/// What a member answers to a [PeerQuestion].
+/// The response to a [PeerQuestion].
 public sealed interface PeerAnswer {
-  /// The answer to a keep-alive.
+  /// The response to a lease keep-alive.
   record KeepAlive(KeepAliveResult answer) implements PeerAnswer {}
 
-  /// The answer to the question how long a lease still lives.
+  /// The response to a lease TTL lookup.
   ///
-  /// @param answer leaves out the attached keys. There may be any number of them, and every member
-  ///   can read them from its own state
+  /// @param answer omits the attached keys, which are unbounded in number and can be read locally
+  ///   by any member
   record TimeToLive(TimeToLiveResult answer) implements PeerAnswer {}
 
-  /// The answer to a question for a hash.
+  /// The response to a hash request.
   sealed interface Hash extends PeerAnswer {}
 
-  /// The hash of the member's keys.
+  /// The hash of the member's keyspace.
   ///
-  /// @param head the member's newest revision, which is not below that of the hash
+  /// @param head the member's current revision, which is at least the hashed revision
   record Hashed(HashResult of, long head) implements Hash {}
 
-  /// The member has not reached that revision yet.
+  /// The member has not reached the requested revision yet.
   record FutureRevision(long head) implements Hash {}
 
-  /// The member has already compacted that revision.
+  /// The member has already compacted the requested revision.
   record CompactedRevision(long compactRevision) implements Hash {}
 
-  /// The versions that the member's program supports.
+  /// The versions supported by the member's binary.
   ///
   /// @param version the API version, as `major.minor.patch`
-  /// @param featureLevel the highest level that the program supports; the cluster may use a lower
-  ///   one
+  /// @param featureLevel the highest supported level; the cluster may be running at a lower one
   record Version(String version, int featureLevel) implements PeerAnswer {}
 
-  /// The leader's answer to a change of the membership.
+  /// The leader's response to a membership change.
   record Change(Obstacle obstacle) implements PeerAnswer {
-    /// What keeps the change out of the log.
+    /// Why the change was not appended to the log.
     public enum Obstacle {
-      /// No obstacle is known, so the change may be committed.
+      /// The change has not been rejected and may be committed.
       NONE,
-      /// The obstacle is temporary: another change is under way, or the leader is handing over.
+      /// Retryable: another change or a leadership transfer is in progress.
       FOR_NOW,
-      /// The learner is too far behind to vote.
+      /// The learner is too far behind to be promoted.
       LEARNER_NOT_READY,
-      /// The change would lead to an illegal configuration.
+      /// The change would result in an invalid configuration.
       ILLEGAL
     }
   }

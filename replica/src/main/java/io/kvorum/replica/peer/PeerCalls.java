@@ -21,21 +21,21 @@ import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Exchanges questions and answers between the servers of two members, in notes that the peer
-/// transport carries.
+/// A request-response RPC layer between members, on top of the peer transport.
 ///
 /// ```
-/// ask --flush--> sent --answer--> answered | refused
-///  |      |        |--timeout, connection lost--> no answer (the peer may have acted)
-///  |      |--dropped--> not sent (nothing happened)
-///  |--bound reached, stopped--> not sent
+/// send --flush--> sent --response--> succeeded | rejected
+///  |      |        |--timeout, connection lost--> no response (the peer may have acted)
+///  |      |--dropped--> not sent (no effect)
+///  |--limit reached, closed--> not sent
 /// ```
 ///
-/// Questions that are asked in one turn of an event loop are sent together, since a client renews
-/// all its leases at once. No token is used twice, not even after a restart, and only the member
-/// that was asked can answer. So a late answer is never taken for the answer to another question.
+/// Requests issued in the same event loop iteration are batched, because clients renew all their
+/// leases together. Tokens are never reused, even across restarts, and a response is accepted only
+/// from the member the request was sent to, so a late response cannot be matched to the wrong
+/// request.
 ///
-/// Safe for any thread. Callbacks never run under a lock.
+/// Thread-safe. Callbacks are never invoked while holding a lock.
 public final class PeerCalls implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(PeerCalls.class);
 
@@ -50,7 +50,7 @@ public final class PeerCalls implements AutoCloseable {
   private final Executor replies = this::runAndFlush;
   private volatile boolean isClosed;
 
-  /// @param firstToken the first token; it must be above every token of earlier boots
+  /// @param firstToken must be greater than every token used before the last restart
   public PeerCalls(long firstToken, Transport transport, Limits limits, LongSupplier nanoClock) {
     this.nextToken = new AtomicLong(firstToken);
     this.transport = transport;
@@ -58,37 +58,35 @@ public final class PeerCalls implements AutoCloseable {
     this.nanoClock = nanoClock;
   }
 
-  /// Sends notes to other members. A note arrives at most once, and sending never blocks.
+  /// Sends messages to other members, without blocking and with at-most-once delivery.
   public interface Transport {
-    /// Returns false if the note was dropped. True does not promise that it arrives.
+    /// Returns false if the message was dropped. A true result does not guarantee delivery.
     boolean send(MemberId to, ByteString note);
   }
 
-  /// Limits the number of questions that may wait.
+  /// Limits on in-flight requests.
   ///
-  /// @param openCalls questions of this member that may wait for an answer; further ones are not
-  ///   sent
-  /// @param heldQuestions questions of other members that may wait for an answer here; further ones
-  ///   are refused
+  /// @param openCalls the maximum number of outbound requests; excess ones are not sent
+  /// @param heldQuestions the maximum number of inbound requests; excess ones are rejected
   public record Limits(int openCalls, int heldQuestions) {
-    /// As many questions as lease requests of clients may wait. They take some 10 MB.
+    /// Matches the limit on pending client lease requests. Uses about 10 MB when full.
     public static final Limits STANDARD = new Limits(64 << 10, 64 << 10);
 
     public Limits {
       if (openCalls < 1 || heldQuestions < 1) {
-        throw new IllegalArgumentException("no call could ever be made");
+        throw new IllegalArgumentException("limits must be positive");
       }
     }
   }
 
-  /// Receives the outcome of a question exactly once, on the event loop that was passed with it.
+  /// Receives the outcome of a request exactly once, on the event loop passed with the request.
   public interface Callback<A extends PeerAnswer> {
     void answered(A answer);
 
     void failed(CallFailure failure);
   }
 
-  /// Asks another member, and returns without waiting for the answer.
+  /// Sends a request to another member asynchronously.
   public <A extends PeerAnswer> void ask(
       MemberId peer,
       PeerQuestion<A> question,
@@ -112,15 +110,15 @@ public final class PeerCalls implements AutoCloseable {
     }
   }
 
-  /// Processes a note from a peer. The event loop of the peer's connection calls it.
+  /// Handles a message from a peer. Called on the event loop of the peer's connection.
   ///
-  /// @param handler answers the questions in the note
+  /// @param handler serves the requests in the message
   public void noted(MemberId from, ByteString note, PeerHandler handler) {
     Note parsed;
     try {
       parsed = Note.parseFrom(note);
     } catch (InvalidProtocolBufferException e) {
-      LOG.atWarn().addKeyValue("peer", from).setCause(e).log("cannot read a note from a peer");
+      LOG.atWarn().addKeyValue("peer", from).setCause(e).log("failed to parse peer message");
       return;
     }
     LoopTasks tasks = new LoopTasks();
@@ -131,21 +129,20 @@ public final class PeerCalls implements AutoCloseable {
     runAndFlush(() -> parsed.getQuestionsList().forEach(question -> hold(from, question, handler)));
   }
 
-  /// Fails the questions that were sent to this peer, because they or their answers may be lost.
-  /// Called when one of its connections has ended or it was reported unreachable.
+  /// Fails the requests already sent to this peer, since they or their responses may have been
+  /// lost. Called when a connection to the peer closes or the peer is reported unreachable.
   public void connectionLost(MemberId peer) {
     failAll(call -> call.isSent && call.peer.equals(peer));
   }
 
-  /// Fails the calls that have timed out, and sends what still waits. Called a few times per
-  /// second.
+  /// Fails timed-out calls and flushes buffered messages. Called a few times per second.
   public void tick(long nowNanos) {
     failAll(call -> call.isOverdue(nowNanos));
     flush();
   }
 
-  /// Fails all questions of this member that wait, and every later one. Questions from other
-  /// members are still answered until the transport closes.
+  /// Fails all pending and future outbound requests. Inbound requests are served until the
+  /// transport closes.
   @Override
   public void close() {
     isClosed = true;
@@ -234,8 +231,8 @@ public final class PeerCalls implements AutoCloseable {
     tasks.dispatch();
   }
 
-  /// A question of this member that waits for its answer. Only the thread that removes it from the
-  /// open calls may complete it, so it is completed once.
+  /// An outbound request awaiting its response. Only the thread that removes it from the pending
+  /// map completes it, so it completes exactly once.
   private static final class OpenCall<A extends PeerAnswer> {
     final MemberId peer;
     private final PeerQuestion<A> question;
@@ -275,7 +272,7 @@ public final class PeerCalls implements AutoCloseable {
     }
   }
 
-  /// A question from another member: who asked it, and under which token.
+  /// The sender and token of an inbound request.
   private record Held(MemberId from, long token) {}
 
   private final class HeldReply<A extends PeerAnswer> implements PeerHandler.Reply<A> {

@@ -4,11 +4,11 @@ import com.google.protobuf.ByteString;
 import io.kvorum.lease.LeaseId;
 import java.util.concurrent.Executor;
 
-/// Answers questions from other members, with one method for each. The event loop of the peers'
-/// connections calls them, so they must not block.
+/// Serves requests from other members. Methods are called on the peer event loop and must not
+/// block.
 ///
-/// Every question gets exactly one reply, which any thread may give. The executor `replies` runs a
-/// task at once, and sends all replies that the task gives in one note.
+/// Every request must get exactly one reply, from any thread. The `replies` executor runs a task
+/// inline and then sends all the replies it produced in a single message.
 public interface PeerHandler {
   void keepAlive(LeaseId lease, Executor replies, Reply<PeerAnswer.KeepAlive> reply);
 
@@ -20,7 +20,7 @@ public interface PeerHandler {
 
   void version(Executor replies, Reply<PeerAnswer.Version> reply);
 
-  /// Answers one question. Exactly one of its methods must be called, and only once.
+  /// Completes one request. Call exactly one method, once.
   interface Reply<A extends PeerAnswer> {
     void answer(A answer);
 

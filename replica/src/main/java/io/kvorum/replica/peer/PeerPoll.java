@@ -11,22 +11,22 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
-/// Asks all other members of the cluster the same question. Safe for any thread.
+/// Broadcasts a request to all other members and collects the responses. Thread-safe.
 public final class PeerPoll {
   private final MemberId self;
   private final PeerCalls calls;
   private final Supplier<ClusterState> cluster;
 
-  /// @param cluster the cluster's state as of the last applied batch
+  /// @param cluster supplies the cluster state as of the last applied batch
   public PeerPoll(MemberId self, PeerCalls calls, Supplier<ClusterState> cluster) {
     this.self = self;
     this.calls = calls;
     this.cluster = cluster;
   }
 
-  /// Asks the other members. The result completes when each of them has answered or certainly will
-  /// not. A member's answer is empty if it is not connected, does not know the question, or takes
-  /// longer than `patience`.
+  /// Sends the request to every other member. The future completes once each call has succeeded or
+  /// failed. A member's entry is empty if it is disconnected, does not support the request, or does
+  /// not respond within `patience`.
   public <A extends PeerAnswer> CompletableFuture<NavigableMap<MemberId, Optional<A>>> ask(
       PeerQuestion<A> question, Duration patience) {
     NavigableMap<MemberId, CompletableFuture<Optional<A>>> asked = new TreeMap<>();

@@ -3,14 +3,14 @@ package io.kvorum.replica.peer;
 import com.google.protobuf.ByteString;
 import io.kvorum.lease.LeaseId;
 
-/// A question from one member to another.
+/// A request from one member to another.
 ///
-/// @param <A> the type of the answer
+/// @param <A> the response type
 public sealed interface PeerQuestion<A extends PeerAnswer> {
-  /// The type of the answer. An answer of another type counts as no answer.
+  /// The expected response type. A response of any other type is treated as no response.
   Class<A> answerType();
 
-  /// Asks the leader to renew a lease. It may be asked twice.
+  /// Asks the leader to renew a lease. Safe to retry.
   record KeepAlive(LeaseId lease) implements PeerQuestion<PeerAnswer.KeepAlive> {
     @Override
     public Class<PeerAnswer.KeepAlive> answerType() {
@@ -18,8 +18,7 @@ public sealed interface PeerQuestion<A extends PeerAnswer> {
     }
   }
 
-  /// Asks the leader to propose this command, a change of the membership. It must be asked only
-  /// once.
+  /// Asks the leader to propose a membership change. Must not be retried.
   record Change(ByteString command) implements PeerQuestion<PeerAnswer.Change> {
     @Override
     public Class<PeerAnswer.Change> answerType() {
@@ -27,9 +26,9 @@ public sealed interface PeerQuestion<A extends PeerAnswer> {
     }
   }
 
-  /// Asks any member for the hash of its keys at a revision.
+  /// Requests the hash of a member's keyspace at a revision.
   ///
-  /// @param revision the revision, or 0 for the newest one
+  /// @param revision the revision, or 0 for the current revision
   record Hash(long revision) implements PeerQuestion<PeerAnswer.Hash> {
     @Override
     public Class<PeerAnswer.Hash> answerType() {
@@ -37,7 +36,7 @@ public sealed interface PeerQuestion<A extends PeerAnswer> {
     }
   }
 
-  /// Asks any member what its program supports.
+  /// Requests the versions that a member's binary supports.
   record Version() implements PeerQuestion<PeerAnswer.Version> {
     @Override
     public Class<PeerAnswer.Version> answerType() {
@@ -45,7 +44,7 @@ public sealed interface PeerQuestion<A extends PeerAnswer> {
     }
   }
 
-  /// Asks the leader how long a lease still lives.
+  /// Requests the remaining TTL of a lease from the leader.
   record TimeToLive(LeaseId lease) implements PeerQuestion<PeerAnswer.TimeToLive> {
     @Override
     public Class<PeerAnswer.TimeToLive> answerType() {

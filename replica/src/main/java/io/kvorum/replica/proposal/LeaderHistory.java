@@ -4,10 +4,10 @@ import io.kvorum.raft.membership.MemberId;
 import java.time.Duration;
 import java.util.Optional;
 
-/// Remembers when the leader last changed. If a command times out, this tells whether an election
-/// may have delayed it.
+/// Tracks the most recent leader change, to determine whether an election may have caused a
+/// timeout.
 ///
-/// Written by the thread `raft`, read by any thread.
+/// Written by the Raft thread and readable from any thread.
 final class LeaderHistory {
   private record Reign(Optional<MemberId> leader, long sinceNanos) {}
 
@@ -19,7 +19,7 @@ final class LeaderHistory {
     this.reign = new Reign(Optional.empty(), nowNanos - windowNanos);
   }
 
-  /// Records the current leader. Returns `true` if there is one and it was not the leader before.
+  /// Records the current leader. Returns `true` if there is a leader and it has changed.
   boolean changedTo(Optional<MemberId> leader, long nowNanos) {
     if (reign.leader().equals(leader)) {
       return false;
@@ -32,7 +32,7 @@ final class LeaderHistory {
     return reign.leader().isPresent();
   }
 
-  /// Whether the command was submitted shortly before the current leader was elected.
+  /// Returns whether a command was submitted shortly before the current leader was elected.
   boolean electionAround(long submittedNanos) {
     Reign now = reign;
     return now.leader().isPresent()

@@ -6,16 +6,16 @@ import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.Executor;
 
-/// Collects answers on one thread and passes them to each event loop as a single task. All answers
-/// of a batch to one connection are then sent with one flush.
+/// Batches callbacks into a single task per event loop, so that all of a connection's responses in
+/// a batch are sent with one flush.
 ///
-/// One thread adds the answers and then calls [#dispatch].
+/// Not thread-safe: one thread adds the callbacks and then calls [#dispatch].
 public final class LoopTasks {
-  /// One task per event loop. There are few event loops, so searching a list is fast.
+  /// One task per event loop. There are few loops, so a linear search is fast.
   private final List<LoopTask> loops = new ArrayList<>();
 
-  /// Adds an answer that `loop` will run after the answers added for it before.
-  @SuppressWarnings("ReferenceEquality") // an event loop is its own identity
+  /// Adds a callback to run on `loop`, after those already added for it.
+  @SuppressWarnings("ReferenceEquality") // event loops are compared by identity
   public void add(Executor loop, Runnable answer) {
     for (LoopTask task : loops) {
       if (task.loop == loop) {
@@ -28,7 +28,7 @@ public final class LoopTasks {
     loops.add(task);
   }
 
-  /// Passes the collected answers to their event loops.
+  /// Submits the batched callbacks to their event loops.
   public void dispatch() {
     for (LoopTask task : loops) {
       task.loop.execute(task);
@@ -44,8 +44,8 @@ public final class LoopTasks {
       this.loop = loop;
     }
 
-    /// Runs all answers. If one throws, for example because memory is short, the remaining ones run
-    /// in a new task: they belong to other clients, which would otherwise wait for ever.
+    /// Runs all callbacks. If one throws, for example on out-of-memory, the rest are resubmitted:
+    /// they belong to other clients, which would otherwise hang.
     @Override
     public void run() {
       while (!answers.isEmpty()) {

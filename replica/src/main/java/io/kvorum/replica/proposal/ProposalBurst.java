@@ -3,29 +3,28 @@ package io.kvorum.replica.proposal;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/// Collects the proposals that one event loop makes before it looks at its sockets again, and wakes
-/// the log once for all of them. Waking the log costs the event loop as much as making a proposal.
-/// With 256 concurrent puts, one wake-up per proposal took a fifth of the loop's time.
+/// Coalesces log wakeups: the proposals that an event loop makes between two polls for I/O share
+/// one wakeup, which costs about as much as a proposal.
 ///
-/// Safe for any thread.
+/// Thread-safe.
 final class ProposalBurst {
-  /// The log is woken at the latest after this many proposals, which is after about 0.2 ms.
+  /// The maximum number of proposals per wakeup.
   private static final int MOST = 32;
 
   private final Executor loop;
   private final Runnable wake;
-  private final AtomicInteger proposed = new AtomicInteger(); // since the last call of end()
+  private final AtomicInteger proposed = new AtomicInteger(); // since the last flush
 
   ProposalBurst(Executor loop, Runnable wake) {
     this.loop = loop;
     this.wake = wake;
   }
 
-  /// Counts a proposal that the log has received.
+  /// Records a proposal that was submitted to the log.
   void add() {
     int many = proposed.incrementAndGet();
     if (many == 1) {
-      loop.execute(this::end); // after the tasks that the loop already has
+      loop.execute(this::end); // runs after the tasks already queued
     } else if (many % MOST == 0) {
       wake.run();
     }

@@ -2,53 +2,51 @@ package io.kvorum.replica.proposal;
 
 import io.kvorum.replica.command.MembershipRefusal;
 
-/// Why a proposal has no result, and whether its command may still take effect.
+/// The reason a proposal failed, and whether its command can still take effect.
 public sealed interface ProposalFailure {
-  /// The command is in no log and never will be, so it is safe to send it again.
+  /// The command is not in any log and never will be, so it is safe to retry.
   sealed interface NotDone extends ProposalFailure {}
 
-  /// The command may have taken effect or may do so later. Only an idempotent command may be sent
-  /// again.
+  /// The command may have taken effect, or still might. It is safe to retry only if it is
+  /// idempotent.
   sealed interface Unknown extends ProposalFailure {}
 
-  /// No leader was known during the whole request timeout. etcd answers `context deadline
-  /// exceeded`.
+  /// There was no leader for the entire request timeout. etcd returns `context deadline exceeded`.
   record NoLeader() implements NotDone {}
 
-  /// Too many commands wait for the log, or applying lags too far behind committing.
+  /// Too many proposals are pending, or the apply backlog is too large.
   record TooManyRequests() implements NotDone {}
 
-  /// The encoded command exceeds `max-request-bytes`, counted as etcd does.
+  /// The encoded command exceeds `max-request-bytes`, measured as in etcd.
   record RequestTooLarge(int encodedBytes) implements NotDone {}
 
-  /// Some member has a program that does not know the command, or is down, so that nobody knows
-  /// which program it has.
+  /// A member runs a version that does not support the command, or is down and its version is
+  /// unknown.
   record MembersOutdated() implements NotDone {}
 
-  /// The leader has refused the membership change.
+  /// The leader rejected the membership change.
   record ChangeRefused(MembershipRefusal refusal) implements NotDone {}
 
-  /// The member stopped before the command was handed to the log.
+  /// The member stopped before the command was proposed.
   record StoppedBefore() implements NotDone {}
 
-  /// The request timeout passed after the command was handed to the log.
+  /// The request timed out after the command was proposed.
   record TimedOut(Suspicion suspicion) implements Unknown {}
 
-  /// The member stopped after the command was handed to the log.
+  /// The member stopped after the command was proposed.
   record StoppedAfter() implements Unknown {}
 
-  /// This member has installed a snapshot that may contain the command's effect. It will not apply
-  /// the command's entry, so it never learns the result. In etcd such a request times out.
+  /// This member installed a snapshot that may include the command. It will not apply that entry,
+  /// so it never learns the result. In etcd, such a request times out.
   record Overtaken() implements Unknown {}
 
-  /// What probably delayed a command that timed out.
+  /// The likely cause of a timeout.
   enum Suspicion {
-    /// Nothing is known. etcd: `request timed out`.
+    /// The cause is unknown. etcd returns `request timed out`.
     NONE,
-    /// A leader was lost around the time when the request started.
+    /// The leader failed around the time the request started.
     LEADER_FAILURE,
-    /// The member had lost its connection to the leader, or the leader its connection to the
-    /// quorum.
+    /// The member lost its connection to the leader, or the leader lost quorum.
     CONNECTION_LOST
   }
 }

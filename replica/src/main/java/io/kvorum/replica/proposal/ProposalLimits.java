@@ -4,19 +4,20 @@ import io.kvorum.replica.command.CommandTraits.Priority;
 import io.kvorum.replica.limits.RequestSizes;
 import java.time.Duration;
 
-/// Limits how many commands may wait for the log. A command above a limit is refused with
+/// Limits on pending proposals. A command that exceeds a limit is rejected with
 /// [ProposalFailure.TooManyRequests]. Commands that free resources (revokes, alarms, compactions)
-/// and the member's own commands may exceed the limits by a reserve.
+/// and the member's internal commands get additional headroom.
 ///
-/// @param requestBytes the largest command (`max-request-bytes`), measured as etcd would encode it
-/// @param waiting how many commands may wait for their outcome
-/// @param waitingBytes the encoded size of all waiting commands
-/// @param backlogBytes the size of all entries that are committed but not yet applied
-/// @param backlogAge how long the oldest committed entry may wait to be applied. A limit on the
-///   number of entries would refuse commands even while they are applied fast
+/// @param requestBytes the maximum command size (`max-request-bytes`), measured as etcd would
+///   encode it
+/// @param waiting the maximum number of pending commands
+/// @param waitingBytes the maximum encoded size of all pending commands
+/// @param backlogBytes the maximum size of committed but unapplied entries
+/// @param backlogAge the maximum age of the oldest unapplied entry. A limit on the entry count
+///   would reject commands even when the applier is fast
 /// @param requestTimeout how long a command waits for its outcome
-/// @param leaderLossWindow a timeout is attributed to an election if the command was submitted at
-///   most this long before it; two election timeouts
+/// @param leaderLossWindow a timeout is attributed to an election if the command was submitted
+///   within this long before it; two election timeouts
 public record ProposalLimits(
     int requestBytes,
     int waiting,
@@ -25,17 +26,17 @@ public record ProposalLimits(
     Duration backlogAge,
     Duration requestTimeout,
     Duration leaderLossWindow) {
-  /// The reserve is the limit divided by this number.
+  /// The headroom is the limit divided by this number.
   private static final int RESERVE_DIVISOR = 4;
 
   public ProposalLimits {
     if (requestBytes < 1 || waiting < 1 || waitingBytes < requestBytes || backlogBytes < 1) {
-      throw new IllegalArgumentException("a bound is too small for any command");
+      throw new IllegalArgumentException("limits are too small to admit any command");
     }
   }
 
-  /// Returns the defaults for an election timeout: 1.5 MiB per command, 64 Ki waiting commands of
-  /// 64 MiB in total, a backlog of 32 MiB or 5 s, and a request timeout of 5 s plus two election
+  /// Returns the defaults for an election timeout: 1.5 MiB per command, 65,536 pending commands
+  /// totaling 64 MiB, a backlog of 32 MiB or 5 s, and a request timeout of 5 s plus two election
   /// timeouts.
   public static ProposalLimits of(Duration electionTimeout) {
     Duration window = electionTimeout.plus(electionTimeout);
@@ -49,7 +50,7 @@ public record ProposalLimits(
         window);
   }
 
-  /// Returns these limits with other request sizes.
+  /// Returns a copy with the given request sizes.
   public ProposalLimits withSizes(RequestSizes sizes) {
     return new ProposalLimits(
         sizes.requestBytes(),
@@ -61,7 +62,7 @@ public record ProposalLimits(
         leaderLossWindow);
   }
 
-  /// Returns these limits with another number of waiting commands.
+  /// Returns a copy with the given maximum number of pending commands.
   public ProposalLimits withWaiting(int commands) {
     return new ProposalLimits(
         requestBytes,
@@ -73,7 +74,7 @@ public record ProposalLimits(
         leaderLossWindow);
   }
 
-  /// Returns the limit for commands of this priority, including the reserve if they may use it.
+  /// Returns the effective limit for a priority, including any headroom.
   static long bound(long limit, Priority priority) {
     return switch (priority) {
       case ORDINARY -> limit;

@@ -21,32 +21,32 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/// The commands of this member that wait for their outcome.
+/// Tracks this member's pending proposals.
 ///
 /// ```
-/// submit --accepted--> HANDED_OVER --applied--> answered (done)
-///    |                   |  ^  |--timeout, stop--> failed (unknown)
-///    |          no leader|  |leader known, and all members read entries of this length
+/// submit --accepted--> PROPOSED --applied--> completed
+///    |                   |  ^  |--timeout, stop--> failed (indeterminate)
+///    |          no leader|  |leader known, and all members support the entry
 ///    |                   v  |
-///    |                  PARKED --timeout, stop--> failed (not done)
-///    |--bound reached, too large, stopped--> failed (not done)
+///    |                  PARKED --timeout, stop--> failed (not applied)
+///    |--limit reached, too large, stopped--> failed (not applied)
 /// ```
 ///
-/// A command is proposed again only after a refusal, because then it is certain that no log has it
-/// (raft-B4). Commands that may be outdated by then are never proposed again ([Patience]). A
-/// callback always runs on its event loop, never inside [#submit].
+/// A command is retried only after a rejection, which guarantees that it is not in any log
+/// (raft-B4). Commands that could be stale by then are never retried ([Patience]). Callbacks always
+/// run on their event loop, never inside [#submit].
 ///
-/// Safe for any thread. The thread that removes a command from the map reports its outcome.
+/// Thread-safe. The thread that removes a command from the map reports its outcome.
 public final class Proposals implements AutoCloseable {
-  /// The size of etcd's request header, which counts against the size limit of requests. This
-  /// server's own header is longer, and it grows over time because it contains a sequence number.
-  /// If it counted, the largest request that a client may send would shrink.
+  /// The size of etcd's request header, which counts against the request size limit. It is used in
+  /// place of this server's header, which is longer and grows with the sequence number, and so
+  /// would shrink the maximum request size.
   private static final int ETCD_STAMP_BYTES = 12;
 
   private static final int BOOT_EPOCH_SHIFT = 32;
 
-  /// How long a command waits until all members know it. A new cluster, or one whose last member
-  /// was just upgraded, needs some four seconds (spec/operations.md §5.11).
+  /// How long a command waits for all members to support it. A new or just-upgraded cluster needs
+  /// about four seconds (spec/operations.md §5.11).
   private static final long UPGRADE_NANOS = 4_500_000_000L;
 
   private final ProposalId.Proposer self;
@@ -56,7 +56,7 @@ public final class Proposals implements AutoCloseable {
   private final LongSupplier nanoClock;
   private final LeaderHistory leaders;
 
-  /// The key is the token that the log received with the proposal.
+  /// Keyed by the token passed to the log with the proposal.
   private final Map<Long, Waiting> waiting = new ConcurrentHashMap<>();
 
   private final Map<Executor, ProposalBurst> bursts = new ConcurrentHashMap<>(); // by event loop
@@ -81,38 +81,39 @@ public final class Proposals implements AutoCloseable {
   /// The log that receives the proposals.
   @FunctionalInterface
   public interface Log {
-    /// Hands a proposal to the log without blocking. If the log refuses it later, it calls
-    /// [Proposals#refused] with `token`. Returns `false` if the log's inbox is full; the command is
-    /// then certainly not done.
+    /// Submits a proposal without blocking. If the log later rejects it, it calls
+    /// [Proposals#refused] with `token`. Returns `false` if the log's queue is full, in which case
+    /// the command will never be applied.
     boolean propose(long token, EntryKind kind, ByteString payload);
 
-    /// Whether the cluster has reached this feature level. Its commands wait until then.
+    /// Returns whether the cluster has reached a feature level. Commands that require it wait until
+    /// then.
     default boolean hasReached(int level) {
       return true;
     }
 
-    /// Tells the log to process the proposals that it has received. It may wait for this call
-    /// before it does so.
+    /// Signals the log to process the submitted proposals. The log may defer processing until this
+    /// is called.
     default void wake() {}
   }
 
-  /// Receives the outcome of a proposal, once, on the event loop that the caller named.
+  /// Receives the outcome of a proposal exactly once, on the event loop specified by the caller.
   public interface Callback {
-    /// The command was applied on this member. Reads on this member see its effect.
+    /// Called when the command has been applied on this member and is visible to local reads.
     void applied(ApplyResult result);
 
-    /// The command has no result. The failure tells whether it may still take effect.
+    /// Called when the proposal fails. The failure indicates whether the command can still take
+    /// effect.
     void failed(ProposalFailure failure);
   }
 
-  /// Answers a command that was applied. Only one thread gets this object.
+  /// Completes an applied command. Only one thread ever obtains it.
   public interface Answer {
-    /// Adds the answer to `tasks`.
+    /// Adds the completion callback to `tasks`.
     void give(ApplyResult result, LoopTasks tasks);
   }
 
-  /// Proposes a validated command on behalf of `requester`. Any thread may call this method. It
-  /// does not block.
+  /// Proposes a validated command on behalf of `requester`. Thread-safe and non-blocking.
   public void submit(
       Requester requester, LogCommand.Builder command, Executor loop, Callback callback) {
     long nowNanos = nanoClock.getAsLong();
@@ -143,7 +144,7 @@ public final class Proposals implements AutoCloseable {
     bursts.computeIfAbsent(loop, each -> new ProposalBurst(each, log::wake)).add();
   }
 
-  /// Whether [#submit] would reject the command for its size.
+  /// Returns whether [#submit] would reject the command as too large.
   public boolean isTooLarge(Requester requester, LogCommand.Builder command) {
     ProposalId id = new ProposalId(self, lastSequence.get());
     Priority priority = CommandTraits.of(command.getCommandCase()).priority();
@@ -155,44 +156,45 @@ public final class Proposals implements AutoCloseable {
     return priority == Priority.ORDINARY && countedBytes > limits.requestBytes();
   }
 
-  /// Returns a token that no earlier boot of this member has used. Otherwise a late refusal for a
-  /// command of an earlier boot could fail a new command.
+  /// Returns a token that is unique across restarts. Otherwise a delayed rejection from a previous
+  /// boot could fail a new command.
   private long tokenOf(long sequence) {
     return (self.bootEpoch() << BOOT_EPOCH_SHIFT) + sequence;
   }
 
-  /// Whether this member still waits for the command's result. If not, no answer needs to be built.
+  /// Returns whether this member is still waiting for the command's result. If not, no response
+  /// needs to be built.
   public boolean isAwaited(ProposalId id) {
     return id.proposer().equals(self) && waiting.containsKey(tokenOf(id.sequence()));
   }
 
-  /// Removes the command from the waiting ones and returns the object that answers it. Returns
-  /// nothing if the command was not proposed by this member since its last start, or if it already
-  /// has an outcome.
+  /// Removes a pending command and returns a handle to complete it. Returns empty if the command
+  /// has already completed, or was not proposed by this member since it last started.
   public Optional<Answer> take(ProposalId id) {
     return id.proposer().equals(self)
         ? Optional.ofNullable(remove(tokenOf(id.sequence())))
         : Optional.empty();
   }
 
-  /// The backlog that the thread `apply` updates. If it grows too large, new commands are refused.
+  /// Returns the backlog, which the apply thread updates. New commands are rejected while it is too
+  /// large.
   public ApplyBacklog backlog() {
     return backlog;
   }
 
-  /// The encoded size of all waiting commands.
+  /// Returns the encoded size of all pending commands.
   public long waitingBytes() {
     return waitingBytes.get();
   }
 
-  /// The number of waiting commands.
+  /// Returns the number of pending commands.
   public int waitingCommands() {
     return waiting.size();
   }
 
-  /// The proposal was refused and is in no log. If there is no leader that can accept it yet, or a
-  /// membership change is unfinished, the command waits and is proposed again. Otherwise it fails.
-  /// Called by the thread `raft`.
+  /// Handles a rejected proposal, which is not in any log. The command is parked for a retry if no
+  /// leader can accept it yet or a membership change is in progress, and fails otherwise. Called on
+  /// the Raft thread.
   public void refused(long token, ProposalRefusal refusal) {
     switch (refusal) {
       case NO_LEADER, NOT_LEADER, TRANSFERRING, CHANGE_PENDING -> park(token);
@@ -215,7 +217,7 @@ public final class Proposals implements AutoCloseable {
     }
   }
 
-  /// The proposal is in no log, and proposing it again would not help.
+  /// Fails a proposal that is not in any log and is not worth retrying.
   public void failed(long token, ProposalFailure.NotDone failure) {
     fail(token, failure);
   }
@@ -230,15 +232,15 @@ public final class Proposals implements AutoCloseable {
     }
   }
 
-  /// The leader has changed. Parked commands are proposed to the new one.
+  /// Retries parked commands if there is a new leader.
   public void leaderChanged(Optional<MemberId> leader) {
     if (leaders.changedTo(leader, nanoClock.getAsLong())) {
       proposeParked();
     }
   }
 
-  /// Fails the commands that have waited longer than the request timeout, and proposes parked
-  /// commands again. Called a few times per second.
+  /// Fails commands that have exceeded the request timeout and retries parked ones. Called a few
+  /// times per second.
   public void tick(long nowNanos) {
     long timeoutNanos = limits.requestTimeout().toNanos();
     LoopTasks tasks = new LoopTasks();
@@ -259,9 +261,8 @@ public final class Proposals implements AutoCloseable {
     }
   }
 
-  /// This member has installed a snapshot instead of applying some entries. The snapshot may
-  /// contain the effect of any command that was handed to the log, so all these commands fail as
-  /// [ProposalFailure.Overtaken]. Called by the thread `apply`.
+  /// Fails all in-flight commands with [ProposalFailure.Overtaken] after a snapshot is installed,
+  /// since it may include any of them. Called on the apply thread.
   public void overtaken() {
     LoopTasks tasks = new LoopTasks();
     waiting.forEach(
@@ -275,7 +276,7 @@ public final class Proposals implements AutoCloseable {
     tasks.dispatch();
   }
 
-  /// Fails all waiting commands, and all commands that are submitted later.
+  /// Fails all pending and future commands.
   @Override
   public void close() {
     closed = true;
@@ -327,7 +328,7 @@ public final class Proposals implements AutoCloseable {
     }
   }
 
-  /// Whether some member does not know the command.
+  /// Returns whether any member lacks support for the command.
   private boolean isBeyondMembers(Waiting command) {
     return !log.hasReached(command.traits.level());
   }

@@ -7,23 +7,22 @@ import io.kvorum.replica.command.CommandTraits;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicReference;
 
-/// A command that was submitted and has no outcome yet.
+/// A submitted command that has not completed.
 ///
-/// Several threads may try to complete or propose it at the same time:
-/// - Only the thread that removes it from the map of waiting commands completes it, so it gets one
-///   outcome.
-/// - Only the thread that moves it out of `PARKED` proposes it again, so there is never a second
-///   copy.
-/// - An ended command is never proposed again. A client that was told "not done" relies on that.
+/// Several threads can race to complete or retry it:
+/// - Only the thread that removes it from the pending map completes it, so it completes exactly
+///   once.
+/// - Only the thread that moves it out of `PARKED` retries it, so it is never duplicated.
+/// - A completed command is never retried. Clients rely on this when a failure says that it was not
+///   applied.
 final class Waiting implements Proposals.Answer {
-  /// Whether a copy of the command may be in some log.
+  /// Whether the command might be in a log.
   private enum Progress {
-    /// The command was handed to the log, and its outcome is open.
+    /// Submitted to the log; the outcome is not yet known.
     HANDED_OVER,
-    /// The command was refused because no leader could accept it yet. It is in no log and will be
-    /// proposed again.
+    /// Rejected because no leader could accept it yet. It is not in any log and will be retried.
     PARKED,
-    /// The command has its outcome and is never proposed again.
+    /// Completed, and never retried.
     ENDED
   }
 
@@ -50,7 +49,7 @@ final class Waiting implements Proposals.Answer {
     this.callback = callback;
   }
 
-  /// Marks a refused command to be proposed again, unless it has ended.
+  /// Parks a rejected command for a retry, unless it has completed.
   void park() {
     progress.compareAndSet(Progress.HANDED_OVER, Progress.PARKED);
   }
@@ -59,15 +58,15 @@ final class Waiting implements Proposals.Answer {
     return progress.get() == Progress.PARKED;
   }
 
-  /// Marks the command as ended, so that it is never proposed again.
+  /// Marks the command as completed, so that it is never retried.
   ///
-  /// @return whether the command was parked. If so, it is in no log and never will be
+  /// @return whether the command was parked, in which case it is not in any log and never will be
   boolean end() {
     return progress.getAndSet(Progress.ENDED) == Progress.PARKED;
   }
 
-  /// Returns `true` to the one caller that may propose the parked command again. If the command has
-  /// ended, no caller gets `true`.
+  /// Unparks the command. Returns `true` to the one caller that may retry it, and to none if it has
+  /// completed.
   boolean leaveParked() {
     return progress.compareAndSet(Progress.PARKED, Progress.HANDED_OVER);
   }

@@ -1,13 +1,13 @@
-/// Proposes validated commands to the log and reports the outcome of each: refused, done or
-/// unknown. "Refused" is only reported if the command can never take effect (raft-B4).
+/// Proposes validated commands to Raft and reports each outcome: rejected, applied or unknown. A
+/// command is reported as rejected only if it can never take effect (raft-B4).
 ///
-/// Each command gets an identity (member, boot epoch, sequence) and is encoded once. It then waits
-/// here until the thread `apply` answers it, it times out, or the member stops. The number of
-/// waiting commands is limited. Any thread may submit a command. Its callback runs on the event
-/// loop that the caller named, and each event loop receives the answers of one applied batch as one
-/// task.
+/// Each command is assigned an ID (member, boot epoch, sequence) and encoded once. It stays pending
+/// until the apply thread completes it, it times out, or the member stops. The number of pending
+/// commands is bounded. Any thread can submit a command. Its callback runs on the event loop
+/// specified by the caller, and each event loop receives the results of an applied batch as a
+/// single task.
 ///
-/// Start reading at `Proposals`.
+/// Start with `Proposals`.
 @NullMarked
 package io.kvorum.replica.proposal;
 

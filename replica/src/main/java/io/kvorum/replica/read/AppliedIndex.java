@@ -38,10 +38,9 @@ public final class AppliedIndex {
     }
   }
 
-  /// Publishes that readers see the effects of all entries up to `applied`. Adds the callbacks of
-  /// the reads that waited for this to `tasks`.
+  /// Publishes `applied` as the new index and adds the callbacks of the unblocked reads to `tasks`.
   public void advanceTo(long applied, LoopTasks tasks) {
-    Invariant.check(applied >= index, "applied index falls from %d to %d", index, applied);
+    Invariant.check(applied >= index, "applied index regressed from %d to %d", index, applied);
     synchronized (lock) {
       index = applied;
       while (!queue.isEmpty() && queue.element().index() <= applied) {
@@ -63,8 +62,8 @@ public final class AppliedIndex {
     }
   }
 
-  /// Adds the callback of the read to `tasks` if the entry at `atIndex` is applied. Otherwise the
-  /// read waits for it.
+  /// Adds the read's callback to `tasks` if `atIndex` has been applied, and queues the read
+  /// otherwise.
   void release(long atIndex, PendingRead read, LoopTasks tasks) {
     synchronized (lock) {
       if (atIndex > index) {
@@ -77,14 +76,14 @@ public final class AppliedIndex {
     read.succeed(tasks);
   }
 
-  /// Fails the reads that have waited for `timeoutNanos`, and adds their callbacks to `tasks`.
+  /// Fails reads that have waited for `timeoutNanos` and adds their callbacks to `tasks`.
   void failOverdue(long timeoutNanos, long nowNanos, LoopTasks tasks) {
     synchronized (lock) {
       queue.removeIf(waiting -> waiting.read().failIfOverdue(timeoutNanos, nowNanos, tasks));
     }
   }
 
-  /// Fails all waiting reads, and adds their callbacks to `tasks`.
+  /// Fails all waiting reads and adds their callbacks to `tasks`.
   void failAll(ReadFailure failure, LoopTasks tasks) {
     synchronized (lock) {
       queue.forEach(waiting -> waiting.read().fail(failure, tasks));

@@ -7,38 +7,37 @@ import java.util.OptionalLong;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 
-/// Proves that this member led at some moment after it was asked to prove it.
+/// Verifies that this member was the leader at some point after the check was requested.
 ///
-/// The role alone is no proof. A process that was paused, or a leader that has handed over, still
-/// believes that it leads while its successor acts (raft-RI8). Its check-quorum timer does not help
-/// either, because both can happen before it runs out.
+/// The local role is not sufficient. A paused process, or a leader that has transferred leadership,
+/// can still consider itself the leader while its successor is active (raft-RI8). CheckQuorum does
+/// not help, because both can happen before its timer expires.
 ///
-/// So a quorum has to confirm a linearizable read. Any leader can have that done for this member.
-/// But if this member leads the same term before and after the read, then it was the one that the
-/// quorum has confirmed: a term has one leader, which leads it without a break, and the status of a
-/// member changes before the outcome of a read that was confirmed by the next leader is given out.
+/// The check therefore performs a linearizable read, which requires a quorum. Any leader could
+/// serve that read, but if this member is the leader of the same term before and after it, the
+/// quorum confirmed this member: a term has one uninterrupted leader, and a member's status is
+/// updated before it delivers a read confirmed by the next leader.
 ///
-/// Reads that wait at the same time share one round of heartbeats, and so do the proofs. Safe for
-/// any thread.
+/// Concurrent checks and reads share one heartbeat round. Thread-safe.
 public final class LeadershipProof {
   private final Supplier<RaftStatus> status;
   private final LinearizableReads.Gate reads;
 
-  /// @param status the member's, as last published by its Raft node
+  /// @param status supplies the latest status published by the Raft node
   public LeadershipProof(Supplier<RaftStatus> status, LinearizableReads.Gate reads) {
     this.status = status;
     this.reads = reads;
   }
 
-  /// The term that this member leads, as far as it knows.
+  /// Returns the current term if this member believes that it is the leader.
   public OptionalLong term() {
     RaftStatus now = status.get();
     return now.role() == RoleKind.LEADER ? OptionalLong.of(now.term()) : OptionalLong.empty();
   }
 
-  /// Proves that the member still leads this term. `callback` is told [ReadFailure#LEADER_CHANGED]
-  /// if it does not, and otherwise that the read is ready: the thread `apply` then knows what all
-  /// entries that were committed before this call do to leases.
+  /// Verifies that this member is still the leader of `term`, and fails `callback` with
+  /// [ReadFailure#LEADER_CHANGED] if it is not. On success, the apply thread knows how every entry
+  /// committed before this call affects leases.
   public void prove(long term, Executor loop, LinearizableReads.Callback callback) {
     reads.whenReady(
         loop,

@@ -10,21 +10,21 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongSupplier;
 
-/// Lets each linearizable read run once this member has applied everything that was committed when
+/// Delays each linearizable read until this member has applied everything that was committed when
 /// the read arrived.
 ///
 /// ```
 /// whenReady -> joins the next round -> round confirmed at index i -> applied >= i -> ready
 /// ```
 ///
-/// If the leader changes, the reads for which the old one was asked fail (`leader changed`). While
-/// there is no leader, reads wait for one until the request timeout.
+/// On a leader change, reads already sent to the old leader fail with `leader changed`. While there
+/// is no leader, reads wait up to the request timeout.
 ///
-/// The only member of a cluster does not have to ask for every read. Since its process started,
-/// nobody else can have acknowledged a write, and it acknowledges a write only after readers see
-/// it. Writes from before that need one confirmed read, which shows that they are visible too.
+/// A single-member cluster skips the read index. No other member can have acknowledged a write
+/// since this process started, and this member acknowledges a write only after it is visible. One
+/// confirmed read is still needed to establish that writes from before the restart are visible.
 ///
-/// Safe for any thread. The lock guards the rounds, and no callback runs while it is held.
+/// Thread-safe. The lock guards the rounds, and is never held during a callback.
 public final class LinearizableReads implements AutoCloseable {
   private final ReadIndexSource source;
   private final AppliedIndex applied;
@@ -40,15 +40,15 @@ public final class LinearizableReads implements AutoCloseable {
   private volatile boolean holdsEarlierWrites;
   private volatile boolean closed;
 
-  /// Whether another member can have answered a client since this process started.
+  /// Whether another member could have responded to a client since this process started.
   private enum OtherMembers {
     UNKNOWN,
     NONE,
     SOME
   }
 
-  /// @param firstToken the first token to use. It must be larger than all tokens that this member
-  ///   used before it was restarted, since answers to those may still arrive
+  /// @param firstToken the first token to use. It must exceed every token used before a restart,
+  ///   because responses to those can still arrive
   public LinearizableReads(
       ReadIndexSource source,
       AppliedIndex applied,
@@ -62,38 +62,38 @@ public final class LinearizableReads implements AutoCloseable {
     this.rounds = new ReadRounds(firstToken);
   }
 
-  /// What a read needs to know about the entries that were committed when it arrived.
+  /// The guarantee that a read requires for the entries committed before it arrived.
   public enum Need {
-    /// Readers see their effects.
+    /// They have been applied and are visible.
     EFFECT,
-    /// It is known which leases they end or grant.
+    /// Their lease grants and revocations are known.
     LEASES
   }
 
-  /// Tells when a linearizable read may run. Members use [#whenReady(Executor, Need, Callback)],
-  /// tests a script.
+  /// Signals when a linearizable read can proceed. Backed by [#whenReady(Executor, Need, Callback)]
+  /// in production and by a fake in tests.
   @FunctionalInterface
   public interface Gate {
-    /// Calls back on `loop` once the read may run.
+    /// Invokes `callback` on `loop` once the read can proceed.
     void whenReady(Executor loop, Need need, Callback callback);
   }
 
-  /// Receives the outcome of one wait, exactly once, on the event loop that the caller named.
+  /// Receives the outcome exactly once, on the event loop specified by the caller.
   public interface Callback {
-    /// The read may run: what it needs is true now.
+    /// Called when the read's requirement is met.
     void ready();
 
-    /// The read must not run.
+    /// Called if the read must not proceed.
     void failed(ReadFailure failure);
   }
 
-  /// Calls back on `loop` once readers of this member see everything that was committed before this
-  /// call. Any thread may call this; it does not block.
+  /// Invokes `callback` on `loop` once everything committed before this call is visible on this
+  /// member. Thread-safe and non-blocking.
   public void whenReady(Executor loop, Callback callback) {
     whenReady(loop, Need.EFFECT, callback);
   }
 
-  /// Like [#whenReady(Executor, Callback)], for reads that may need less.
+  /// Like [#whenReady(Executor, Callback)], but allows a weaker requirement.
   public void whenReady(Executor loop, Need need, Callback callback) {
     if (closed) {
       loop.execute(() -> callback.failed(ReadFailure.STOPPED));
@@ -103,7 +103,7 @@ public final class LinearizableReads implements AutoCloseable {
       loop.execute(callback::ready);
       return;
     }
-    // Lease requests have limits of their own, and must not fail because of a flood of reads.
+    // Lease requests are limited separately and must not fail because of a flood of reads.
     if (pending.incrementAndGet() > limits.pending() && need != Need.LEASES) {
       pending.decrementAndGet();
       loop.execute(() -> callback.failed(ReadFailure.TOO_MANY_REQUESTS));
@@ -121,8 +121,8 @@ public final class LinearizableReads implements AutoCloseable {
     }
   }
 
-  /// Tells how many members the cluster has. This must be called before this member connects to
-  /// others, because they may answer clients from then on.
+  /// Sets the cluster size. Must be called before this member connects to its peers, which can
+  /// serve clients from then on.
   public void clusterHas(int members) {
     if (members > 1) {
       otherMembers = OtherMembers.SOME;
@@ -131,8 +131,8 @@ public final class LinearizableReads implements AutoCloseable {
     }
   }
 
-  /// The round has been answered: `index` was the leader's commit index, and a quorum has confirmed
-  /// the leader since the round began. Called by the thread `raft`.
+  /// Completes a round: `index` was the leader's commit index, and a quorum has confirmed the
+  /// leader since the round began. Called on the Raft thread.
   public void readIndexReady(long token, long index) {
     List<PendingRead> confirmed;
     OptionalLong next;
@@ -151,7 +151,7 @@ public final class LinearizableReads implements AutoCloseable {
     tasks.dispatch();
   }
 
-  /// No answer to the round will come. Called by the thread `raft`.
+  /// Aborts a round that will not get a response. Called on the Raft thread.
   public void readIndexAborted(long token) {
     LoopTasks tasks = new LoopTasks();
     synchronized (lock) {
@@ -160,7 +160,7 @@ public final class LinearizableReads implements AutoCloseable {
     tasks.dispatch();
   }
 
-  /// This member knows a new leader, or none any more. Called by the thread `raft`.
+  /// Called on the Raft thread when the leader changes or is lost.
   public void leaderChanged(Optional<MemberId> leader) {
     LoopTasks tasks = new LoopTasks();
     OptionalLong token;
@@ -171,8 +171,8 @@ public final class LinearizableReads implements AutoCloseable {
     ask(token);
   }
 
-  /// Fails the reads that have waited longer than the request timeout, and repeats a round whose
-  /// answer is overdue. Called a few times per second.
+  /// Fails reads that have exceeded the request timeout and retries a round whose response is
+  /// overdue. Called a few times per second.
   public void tick(long nowNanos) {
     long timeoutNanos = limits.requestTimeout().toNanos();
     LoopTasks tasks = new LoopTasks();
@@ -186,7 +186,7 @@ public final class LinearizableReads implements AutoCloseable {
     ask(token);
   }
 
-  /// Fails all waiting reads, and every read that arrives later.
+  /// Fails all pending and future reads.
   @Override
   public void close() {
     closed = true;

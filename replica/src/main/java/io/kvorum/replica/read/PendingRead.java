@@ -5,11 +5,11 @@ import io.kvorum.replica.read.LinearizableReads.Need;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/// One read between its arrival and its outcome.
+/// A linearizable read that has not completed.
 ///
-/// It is in one list at a time: the reads of the next round, those of the outstanding round, or
-/// those that wait for the applied index. Whoever removes it from its list, under the lock of that
-/// list, completes it. So it is completed only once.
+/// It is in exactly one list at a time: the next round, the in-flight round, or the applied-index
+/// queue. The thread that removes it, under that list's lock, completes it, so it completes exactly
+/// once.
 final class PendingRead {
   private final Executor loop;
   private final Need need;
@@ -17,7 +17,7 @@ final class PendingRead {
   private final long arrivedNanos;
   private final AtomicInteger pending;
 
-  /// @param pending the number of waiting reads, which includes this one already
+  /// @param pending the number of pending reads, which already includes this one
   PendingRead(
       Executor loop,
       Need need,
@@ -51,8 +51,8 @@ final class PendingRead {
     tasks.add(loop, () -> callback.failed(failure));
   }
 
-  /// Fails this read if it has waited for `timeoutNanos`. Returns whether it did; the caller must
-  /// then remove it from its list.
+  /// Fails this read if it has waited for `timeoutNanos`. If this returns true, the caller must
+  /// remove the read from its list.
   boolean failIfOverdue(long timeoutNanos, long nowNanos, LoopTasks tasks) {
     boolean overdue = nowNanos - arrivedNanos >= timeoutNanos;
     if (overdue) {

@@ -1,14 +1,14 @@
 package io.kvorum.replica.read;
 
-/// Why a linearizable read failed. A read changes nothing, so a client may always repeat it.
+/// The reason a linearizable read failed. Reads have no side effects, so they are always safe to
+/// retry.
 public enum ReadFailure {
-  /// Within the request timeout, no leader confirmed an index, or this member did not apply the
-  /// entries up to it.
+  /// The member did not obtain a read index, or did not apply up to it, within the request timeout.
   TIMED_OUT,
-  /// The leader changed while the read waited.
+  /// The leader changed while the read was pending.
   LEADER_CHANGED,
-  /// Too many reads wait already, or the thread `raft` has too much to do.
+  /// Too many reads are pending, or the Raft thread is overloaded.
   TOO_MANY_REQUESTS,
-  /// The member is stopping.
+  /// The member is shutting down.
   STOPPED
 }

@@ -1,10 +1,9 @@
 package io.kvorum.replica.read;
 
-/// Asks the leader for read indexes: the Raft node, or a fake in tests.
+/// Requests read indexes from the leader. Backed by the Raft node, or by a fake in tests.
 @FunctionalInterface
 public interface ReadIndexSource {
-  /// Asks for the leader's commit index. A quorum must confirm the leader after this call. The
-  /// answer carries `token`, and may get lost. Returns false if the inbox of the thread `raft` is
-  /// full.
+  /// Requests the leader's commit index, confirmed by a quorum after this call. The response
+  /// carries `token` and can be lost. Returns false if the Raft thread's queue is full.
   boolean readIndex(long token);
 }

@@ -2,14 +2,15 @@ package io.kvorum.replica.read;
 
 import java.time.Duration;
 
-/// Limits for waiting reads.
+/// Limits on pending reads.
 ///
-/// @param pending how many reads may wait; further ones fail with [ReadFailure#TOO_MANY_REQUESTS]
-/// @param requestTimeout how long a read may wait
-/// @param roundRetry how long to wait for the answer to a round before it is repeated under a new
-///   token, since the answer may be lost (raft-RI6)
+/// @param pending the maximum number of pending reads; further reads fail with
+///   [ReadFailure#TOO_MANY_REQUESTS]
+/// @param requestTimeout the maximum time a read can wait
+/// @param roundRetry how long to wait before retrying a round with a new token, since responses can
+///   be lost (raft-RI6)
 public record ReadLimits(int pending, Duration requestTimeout, Duration roundRetry) {
-  /// The defaults with this request timeout: 64 Ki reads, and a retry after half a second.
+  /// Returns the defaults for a request timeout: 65,536 pending reads and a 500 ms retry interval.
   public static ReadLimits of(Duration requestTimeout) {
     return new ReadLimits(64 << 10, requestTimeout, Duration.ofMillis(500));
   }

@@ -7,13 +7,13 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 
-/// Groups reads into ReadIndex rounds: one request to the leader covers all reads of a round.
+/// Batches reads into ReadIndex rounds, each of which needs only one request to the leader.
 ///
-/// Only one round is outstanding. Reads that arrive meanwhile join the next one, because a round
-/// covers only reads that arrived before it was asked for (raft-RI2). When a method returns a
-/// token, the caller must ask for that round once it has released its lock.
+/// At most one round is in flight. Reads that arrive in the meantime join the next one, because a
+/// round only covers reads that arrived before it was requested (raft-RI2). When a method returns a
+/// token, the caller must send that request after releasing its lock.
 ///
-/// Not safe for threads: [LinearizableReads] guards it.
+/// Not thread-safe; guarded by [LinearizableReads].
 final class ReadRounds {
   private record Round(
       long token, long askedNanos, Optional<MemberId> leader, List<PendingRead> reads) {}
@@ -32,8 +32,8 @@ final class ReadRounds {
     return askIfIdle(nowNanos);
   }
 
-  /// Removes and returns the reads of the round with this token; none if that round is no longer
-  /// outstanding.
+  /// Removes and returns the reads of the round with this token, or an empty list if that round is
+  /// no longer in flight.
   List<PendingRead> take(long token) {
     if (outstanding.filter(round -> round.token() == token).isEmpty()) {
       return List.of();
@@ -41,8 +41,8 @@ final class ReadRounds {
     return takeOutstanding();
   }
 
-  /// No answer to the round will come. If there was a leader to ask, the reads of the round fail.
-  /// Otherwise they join the next round, which waits for a leader.
+  /// Aborts a round. Its reads fail if it was sent to a leader. Otherwise they join the next round,
+  /// which waits for one.
   void aborted(long token, LoopTasks tasks) {
     boolean asked =
         outstanding
@@ -57,8 +57,8 @@ final class ReadRounds {
     }
   }
 
-  /// Fails the reads for which another leader was asked. Reads that waited for a leader are asked
-  /// for now.
+  /// Fails reads that were sent to a different leader, and starts a round for those that were
+  /// waiting for one.
   OptionalLong leaderChanged(Optional<MemberId> newLeader, long nowNanos, LoopTasks tasks) {
     if (leader.equals(newLeader)) {
       return OptionalLong.empty();
@@ -80,7 +80,7 @@ final class ReadRounds {
     return askIfIdle(nowNanos);
   }
 
-  /// Repeats the round if its answer is overdue, and starts one if reads wait for it.
+  /// Retries the current round if its response is overdue, or starts one if reads are queued.
   OptionalLong retry(long retryNanos, long nowNanos) {
     if (outstanding.filter(round -> nowNanos - round.askedNanos() >= retryNanos).isPresent()) {
       joining.addAll(takeOutstanding());
@@ -88,7 +88,7 @@ final class ReadRounds {
     return askIfIdle(nowNanos);
   }
 
-  /// Starts the next round if reads wait for it and none is outstanding.
+  /// Starts the next round if reads are queued and none is in flight.
   OptionalLong askIfIdle(long nowNanos) {
     if (outstanding.isPresent() || joining.isEmpty()) {
       return OptionalLong.empty();

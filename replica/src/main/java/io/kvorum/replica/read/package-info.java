@@ -1,11 +1,12 @@
-/// Decides when a linearizable read may run: after this member has applied everything that was
-/// committed when the read arrived (raft-RI1 to raft-RI6).
+/// Implements linearizable reads: a read proceeds once this member has applied everything that was
+/// committed when it arrived (raft-RI1 to raft-RI6).
 ///
-/// Only one ReadIndex round is outstanding at a time; reads that arrive meanwhile join the next
-/// one. A callback runs on the event loop that its caller named. Reads that become ready together
-/// reach a loop as one task. The thread `apply` writes the applied index, and any thread reads it.
+/// At most one ReadIndex round is in flight; reads that arrive in the meantime join the next one.
+/// Callbacks run on the event loop specified by the caller, and reads that become ready together
+/// are dispatched as one task per loop. The applied index is written by the apply thread and can be
+/// read from any thread.
 ///
-/// Start reading at `LinearizableReads`. What only a leader may do without the log also needs a
+/// Start with `LinearizableReads`. Leader-only operations that bypass the log also need a
 /// `LeadershipProof`.
 @NullMarked
 package io.kvorum.replica.read;

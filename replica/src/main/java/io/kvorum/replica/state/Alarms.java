@@ -11,9 +11,9 @@ import java.util.List;
 import java.util.NavigableSet;
 import java.util.TreeSet;
 
-/// The raised alarms, sorted by member and type. Immutable, so other threads may read it.
+/// An immutable set of active alarms, sorted by member and type.
 public final class Alarms {
-  /// No alarm is raised.
+  /// The empty set.
   public static final Alarms NONE = new Alarms(Collections.emptyNavigableSet());
 
   private static final int FORMAT = 1;
@@ -24,7 +24,6 @@ public final class Alarms {
     this.raised = raised;
   }
 
-  /// One raised alarm.
   public record Alarm(MemberId member, AlarmType type) implements Comparable<Alarm> {
     private static final Comparator<Alarm> ORDER =
         Comparator.comparing(Alarm::member).thenComparingInt(alarm -> alarm.type().getNumber());
@@ -39,7 +38,7 @@ public final class Alarms {
     }
   }
 
-  /// Returns all raised alarms as messages of the API.
+  /// Returns all active alarms as API messages.
   public List<AlarmMember> all() {
     return raised.stream().map(Alarm::toApi).toList();
   }
@@ -48,9 +47,9 @@ public final class Alarms {
     return raised.isEmpty();
   }
 
-  /// Whether an alarm of this type is raised for any member.
+  /// Returns whether an alarm of this type is active for any member.
   public boolean isRaised(AlarmType type) {
-    for (Alarm alarm : raised) { // a loop, because this runs for every command
+    for (Alarm alarm : raised) { // hot path: avoid streams
       if (alarm.type() == type) {
         return true;
       }
@@ -58,7 +57,7 @@ public final class Alarms {
     return false;
   }
 
-  /// Whether an alarm of this type is raised for this member.
+  /// Returns whether an alarm of this type is active for the given member.
   public boolean isRaised(MemberId member, AlarmType type) {
     return contains(new Alarm(member, type));
   }

@@ -19,8 +19,8 @@ import java.util.function.Function;
 
 /// The replicated state other than keys and leases, as published after a batch. Immutable.
 ///
-/// @param membership the members, sorted by id
-/// @param version the version that all members have reached; empty until one is set
+/// @param membership the members, sorted by ID
+/// @param version the cluster version; empty until one is set
 public record ClusterState(Alarms alarms, Membership membership, Optional<ClusterVersion> version) {
   /// The storage format version of the membership and cluster version records.
   public static final int FORMAT = 1;
@@ -59,13 +59,13 @@ public record ClusterState(Alarms alarms, Membership membership, Optional<Cluste
         .build();
   }
 
-  /// Returns the Raft configuration that follows from the membership. At index 0 it is empty: a
-  /// member that is joining knows the addresses of its peers, but does not know yet who votes.
+  /// Returns the Raft configuration derived from the membership. It is empty at index 0: a joining
+  /// member knows its peers' addresses, but not yet which of them are voters.
   public Configuration configurationAt(long appliedIndex) {
     return appliedIndex == 0 ? Configuration.EMPTY : votersOf(membership.getMembersList());
   }
 
-  /// Returns the configuration in which all members vote that are not learners.
+  /// Returns the configuration in which every member that is not a learner is a voter.
   public static Configuration votersOf(List<Member> members) {
     return Configuration.of(ids(members, false), ids(members, true));
   }
@@ -77,32 +77,32 @@ public record ClusterState(Alarms alarms, Membership membership, Optional<Cluste
         .toList();
   }
 
-  /// Whether this is a member without a vote.
+  /// Returns whether the member is a learner.
   public boolean isLearner(MemberId member) {
     return membership.getMembersList().stream()
         .anyMatch(known -> known.getId() == member.value() && known.getLearner());
   }
 
-  /// Whether this member was removed. The cluster never accepts its id again.
+  /// Returns whether the member has been removed. Its ID is never accepted again.
   public boolean isRemoved(MemberId member) {
     return membership.getRemovedList().contains(member.value());
   }
 
-  /// Writes the state of a new cluster, which consists of its members. It must be the same on all
-  /// members.
+  /// Writes the initial membership of a new cluster, which must be identical on all members.
   public static void found(ApplyBatch batch, List<Member> members) {
     Membership empty = Membership.newBuilder().setVersion(FORMAT).build();
     batch.putMeta(StoredFact.MEMBERSHIP.key(), withMembers(empty, members).toByteString());
   }
 
-  /// Records the backup that a new cluster is restored from. Snapshots carry it to other members.
+  /// Records the backup that a new cluster is restored from. Snapshots propagate it to other
+  /// members.
   public static void putBackupFingerprint(ApplyBatch batch, long fingerprint) {
     batch.putMeta(
         StoredFact.BACKUP_FINGERPRINT.key(),
         ByteString.copyFrom(ByteBuffer.allocate(Long.BYTES).putLong(fingerprint).flip()));
   }
 
-  /// Identifies the backup that the state of a store descends from; empty if there is none.
+  /// Returns the fingerprint of the backup that the store's state originates from, if any.
   public static OptionalLong backupFingerprint(Function<String, Optional<ByteString>> facts) {
     return facts
         .apply(StoredFact.BACKUP_FINGERPRINT.key())

@@ -6,13 +6,13 @@ import com.google.protobuf.Parser;
 import io.kvorum.invariant.InvariantViolation;
 import io.kvorum.replica.command.ProgramOutdated;
 
-/// The replicated facts that the server keeps in the store's `meta` family, next to those of the
-/// store itself. Their names are part of the storage format.
+/// The keys of the replicated metadata that the server stores in the `meta` column family,
+/// alongside the store's own. The key strings are part of the storage format.
 public enum StoredFact {
   ALARMS("alarms"),
   MEMBERSHIP("membership"),
   CLUSTER_VERSION("cluster-version"),
-  /// 8 bytes, big-endian; only in a cluster that was restored from a backup (decision 45).
+  /// 8 bytes, big-endian. Present only in a cluster restored from a backup (decision 45).
   BACKUP_FINGERPRINT("backup-fingerprint");
 
   private final String key;
@@ -25,17 +25,17 @@ public enum StoredFact {
     return key;
   }
 
-  /// Decodes a record that this program or an earlier one has written.
+  /// Decodes a record written by this or an earlier version.
   <T> T parse(ByteString bytes, Parser<T> parser) {
     try {
       return parser.parseFrom(bytes);
     } catch (InvalidProtocolBufferException e) {
-      throw new InvariantViolation("stored " + key + " is damaged", e);
+      throw new InvariantViolation("stored " + key + " is corrupt", e);
     }
   }
 
-  /// Refuses a record whose format this program does not know. If it guessed the content, members
-  /// could diverge.
+  /// Rejects a record in an unsupported format. Guessing at its contents could make members
+  /// diverge.
   void checkFormat(int found, int known) {
     if (found != known) {
       throw new ProgramOutdated(

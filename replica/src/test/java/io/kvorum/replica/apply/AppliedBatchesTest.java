@@ -102,8 +102,8 @@ class AppliedBatchesTest {
     assertThat(bench.appliedIndex.get()).isEqualTo(1);
   }
 
-  /// Read-your-writes (spec/api.md §3): when a write is answered, every reader of this member sees
-  /// it, and its events are published.
+  /// Read-your-writes (spec/api.md §3): by the time a write is acknowledged, it is visible to every
+  /// reader on this member and its events are published.
   @Test
   void answer_given_everythingElseIsPublished() {
     List<String> seen = new ArrayList<>();
@@ -141,7 +141,7 @@ class AppliedBatchesTest {
     assertThat(bench.changes).extracting(ChangeSet::revision).containsExactly(2L, 3L, 4L);
   }
 
-  /// Keep-alive responses leave at a pause, and must not report the end of a lease too early.
+  /// Keep-alive responses are sent at a pause and must not report a revoked lease too early.
   @Test
   void leaseRevoked_nextPause_itsKeysAreNoLongerVisible() {
     grant(7);

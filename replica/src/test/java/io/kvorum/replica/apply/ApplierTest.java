@@ -50,7 +50,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/// Tests the real thread `apply` with entries and requests. The log commits every proposal
+/// Tests the real `apply` thread with entries and requests. The log commits every proposal
 /// immediately.
 class ApplierTest {
   private static final MemberId MEMBER_5 = new MemberId(5);
@@ -70,12 +70,12 @@ class ApplierTest {
   private long lastIndex;
   private final AtomicLong skewNanos = new AtomicLong();
 
-  /// How far the applier's clock jumps each time it is read. This makes any command slow.
+  /// How far the applier's clock advances on each read, which makes any command look slow.
   private volatile long nanosPerReading;
 
   private volatile Runnable committed = () -> {};
 
-  /// Runs an action of the test on the thread `apply`, between two batches.
+  /// Runs a test action on the `apply` thread between batches.
   private final class CommitMeter implements ApplyMeter {
     @Override
     public void executed(LogCommand command, ApplyResult result, long nanos) {}
@@ -116,7 +116,7 @@ class ApplierTest {
     applier.start();
   }
 
-  /// Confirms every read immediately, as if a quorum had answered.
+  /// Confirms every read immediately, as if a quorum had responded.
   private boolean confirm(long token) {
     reads.readIndexReady(token, lastIndex);
     return true;
@@ -262,8 +262,8 @@ class ApplierTest {
                 .setRangeEnd(Workbench.bytes("l")));
   }
 
-  /// Proposes puts of many keys, the work, and another put. Calls `ask` once the first puts are
-  /// committed, and returns the answers, including "done" for the last command of the work.
+  /// Proposes many puts, the work, and one more put. Calls `ask` once the first puts are committed,
+  /// and returns the responses, including "done" for the last command of the work.
   private List<String> answersAround(List<LogCommand.Builder> work, Consumer<List<String>> ask) {
     List<String> heard = new CopyOnWriteArrayList<>();
     CompletableFuture<Void> handedOver = new CompletableFuture<>();

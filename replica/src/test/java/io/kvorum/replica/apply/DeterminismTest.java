@@ -31,9 +31,8 @@ import java.util.function.ObjLongConsumer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Checks that the same log leads to the same state (spec/code.md §4). It must not matter how the
-/// entries are divided into batches, whether requests wait for the answers, and when the member
-/// restarts.
+/// Checks that the same log produces the same state (spec/code.md §4), regardless of batch
+/// boundaries, whether any request is waiting for the response, and when the member restarts.
 class DeterminismTest {
   private static final int ENTRIES = 600;
 
@@ -46,8 +45,8 @@ class DeterminismTest {
     assertOneState(3, DeterminismTest::fill);
   }
 
-  /// The commands are refused or not, depending on who requests them. Some put keys on leases that
-  /// have keys of others.
+  /// Whether a command is rejected depends on its principal. Some commands attach keys to leases
+  /// that hold other users' keys.
   @Test
   void oneLogOfSeveralUsers_cutIntoBatchesDifferently_givesOneState() {
     assertOneState(4, DeterminismTest::fillWithUsers);

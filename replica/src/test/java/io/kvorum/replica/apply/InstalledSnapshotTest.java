@@ -26,7 +26,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Tests how a member continues after it has installed a snapshot of another member's state.
+/// Tests a member's behavior after it installs another member's snapshot.
 class InstalledSnapshotTest {
   @TempDir private Path directory;
   private Workbench ahead;

@@ -54,25 +54,25 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/// A member's state machine with a real store, and a log that commits proposals when the test says
-/// so. Everything runs on the thread of the test, which also controls the time.
+/// A member's state machine with a real store and a log that commits proposals on demand.
+/// Everything runs on the test thread, with a manual clock.
 public final class Workbench implements AutoCloseable {
   public static final MemberId MEMBER_5 = new MemberId(5);
   public static final Member FOUNDER =
       Member.newBuilder().setId(5).addPeerUrls("http://10.0.0.5:2380").build();
   public static final int INBOX_REQUESTS = 64;
 
-  /// The clock of all objects here.
+  /// The clock shared by all components.
   public final ManualClock clock = new ManualClock();
 
   public final ManualLoop loop = new ManualLoop();
   final ManualLoop applyLoop = new ManualLoop();
   public final ApplyInbox inbox = new ApplyInbox(INBOX_REQUESTS, new ApplyBacklog());
 
-  /// All proposed entries, including those that are not applied yet.
+  /// All proposed entries, including those not yet applied.
   public final List<Entry> log = new ArrayList<>();
 
-  /// The store to which the entries are applied.
+  /// The store that entries are applied to.
   public final MvccStore store;
 
   public final AppliedIndex appliedIndex;
@@ -90,13 +90,13 @@ public final class Workbench implements AutoCloseable {
   private int applied;
   private long lastIndex;
 
-  /// The token of the newest proposal.
+  /// The token of the latest proposal.
   long lastToken;
 
-  /// Who requests the next commands.
+  /// The principal for subsequent commands.
   public Requester requester = Requester.NOBODY;
 
-  /// The action to run between the parts of a large command.
+  /// Runs between the chunks of a large command.
   Runnable meanwhile = () -> {};
 
   /// Opens the store in this directory, or creates one for a new cluster.
@@ -120,9 +120,9 @@ public final class Workbench implements AutoCloseable {
             LessorLimits.of(Duration.ofSeconds(1), Duration.ofSeconds(7)));
   }
 
-  /// Opens a store of a cluster whose first member is [#FOUNDER]. A store belongs to the first
-  /// thread that writes to it. The initial data is therefore written with another store object,
-  /// which is closed again.
+  /// Opens a store for a cluster whose initial member is [#FOUNDER]. A store is confined to the
+  /// first thread that writes to it, so the initial data is written through a separate, temporary
+  /// store instance.
   static MvccStore openFounded(Path directory) {
     try (MvccStore store = MvccStore.open(directory, StoreOptions.defaults())) {
       if (store.meta(StoredFact.MEMBERSHIP.key()).isEmpty()) {
@@ -141,7 +141,7 @@ public final class Workbench implements AutoCloseable {
     return outcome;
   }
 
-  /// Proposes and applies a command, and returns its result including all postponed reads.
+  /// Proposes and applies a command, and returns its result including all deferred reads.
   public ApplyResult execute(LogCommand.Builder command) {
     Outcome outcome = propose(command);
     applyAll();
@@ -170,7 +170,7 @@ public final class Workbench implements AutoCloseable {
     return new ApplyResult.Applied(response, applied.revision());
   }
 
-  /// Proposes and applies a command that must be answered with this kind of response.
+  /// Proposes and applies a command that must return this type of response.
   public <M extends MessageLite> M execute(LogCommand.Builder command, Class<M> response) {
     return response.cast(applied(command).response());
   }
@@ -244,7 +244,7 @@ public final class Workbench implements AutoCloseable {
         MEMBER_5, role, term, Optional.of(leader), lastIndex, lastIndex, lastIndex);
   }
 
-  /// Advances the clock, checks which leases are due, and applies the commands that this causes.
+  /// Advances the clock, checks for due leases, and applies the resulting commands.
   public void tick(Duration by) {
     leases.tick(clock.advance(by));
     settle();
@@ -271,7 +271,7 @@ public final class Workbench implements AutoCloseable {
     }
   }
 
-  /// Installs the state of another member. Its checkpoint is written to `directory`.
+  /// Installs another member's state, writing its checkpoint to `directory`.
   public void install(Workbench other, Path directory) {
     other.store.checkpoint(directory);
     installed.add(directory);
@@ -287,7 +287,7 @@ public final class Workbench implements AutoCloseable {
     var _ = store.install(installed.getLast());
   }
 
-  /// Runs the tasks that event loops have queued for the thread `apply`.
+  /// Runs the tasks that event loops have queued for the `apply` thread.
   public void serveRequests() {
     inbox.takeTasks().forEach(task -> task.run(clock.getAsLong()));
     settle();

@@ -18,11 +18,11 @@ import io.kvorum.replica.proto.command.LogCommand;
 import io.kvorum.replica.proto.command.Login;
 import java.util.List;
 
-/// The commands that concern users and roles.
+/// Builds commands for users and roles.
 public final class AuthChanges {
   private AuthChanges() {}
 
-  /// The commands that turn access control on, with the user `root`.
+  /// Returns the commands that create `root` and enable auth.
   public static List<LogCommand.Builder> toTurnOn() {
     return List.of(addUser("root"), grantRole("root", "root"), enable());
   }

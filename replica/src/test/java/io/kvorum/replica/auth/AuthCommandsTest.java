@@ -25,7 +25,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// spec/api.md §3.7: changes of users and roles, and what they mean for other commands.
+/// Tests user and role changes and their effect on other commands (spec/api.md §3.7).
 class AuthCommandsTest {
   @TempDir private Path directory;
   private Workbench bench;
@@ -48,8 +48,8 @@ class AuthCommandsTest {
     assertThat(bench.rejection(command)).isEqualTo(new Rejection.Auth(why));
   }
 
-  /// Adds Alice, who may write the keys below `a/`, and turns access control on. Commands are
-  /// requested by the member from then on.
+  /// Adds Alice, who can write the prefix `a/`, and enables auth. Later commands are issued by the
+  /// member itself.
   private void turnOn() {
     bench.applied(AuthChanges.addUser("alice"));
     bench.applied(AuthChanges.addRole("writer"));
@@ -278,7 +278,9 @@ class AuthCommandsTest {
       behind.requester = Requester.NOBODY;
       assertThat(behind.rejection(put("a/1", 0)))
           .isEqualTo(new Rejection.Auth(AuthRefusal.USER_EMPTY));
-      assertThat(behind.tokens.owner("secret.1", 1)).as("may have ended meanwhile").isEmpty();
+      assertThat(behind.tokens.owner("secret.1", 1))
+          .as("may have been invalidated in the meantime")
+          .isEmpty();
     }
   }
 

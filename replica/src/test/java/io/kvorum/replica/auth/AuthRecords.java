@@ -12,9 +12,9 @@ import java.util.List;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 
-/// Users and roles of a test, with access control turned on. `root` has the role `root`.
+/// Builds test users and roles, with auth enabled. `root` has the `root` role.
 public final class AuthRecords {
-  /// The revision of these users and roles.
+  /// The auth revision of these records.
   public static final long REVISION = 7;
 
   private final NavigableMap<ByteString, ByteString> records = new TreeMap<>(KEY_ORDER);
@@ -35,9 +35,9 @@ public final class AuthRecords {
     return withUserAndPassword(name, ByteString.EMPTY, roles);
   }
 
-  /// Adds a user who can log in.
+  /// Adds a user who can authenticate.
   ///
-  /// @param hash of the password
+  /// @param hash the password hash
   public AuthRecords withUserAndPassword(String name, ByteString hash, String... roles) {
     User user =
         User.newBuilder()
@@ -68,7 +68,7 @@ public final class AuthRecords {
     records.forEach(batch::putAuth);
   }
 
-  /// Returns a permission; `rangeEnd` as in the API.
+  /// Returns a permission. `rangeEnd` has the same meaning as in the API.
   public static Permission may(Permission.Type type, String key, String rangeEnd) {
     return Permission.newBuilder()
         .setPermType(type)

@@ -30,8 +30,8 @@ import java.util.Optional;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
-/// Who may do what. Alice reads and writes the keys from `a` to `c`, reads all from `c` to `e`, and
-/// writes `w`. Bob has no role.
+/// Tests authorization decisions. Alice can read and write `a` to `c`, read `c` to `e`, and write
+/// `w`. Bob has no role.
 class AuthStateTest {
   private static final Requester ALICE = new Requester.User("alice", REVISION);
   private static final Requester BOB = new Requester.User("bob", REVISION);
@@ -57,7 +57,7 @@ class AuthStateTest {
   @Test
   void ranges_readWithSeveralPermissions_needAllTheirKeys() {
     assertThat(reads(ALICE, "a", "")).isEmpty();
-    assertThat(reads(ALICE, "a", "e")).as("across the border of two roles").isEmpty();
+    assertThat(reads(ALICE, "a", "e")).as("spans two roles").isEmpty();
     assertThat(reads(ALICE, "a", "f")).contains(AuthRefusal.PERMISSION_DENIED);
     assertThat(reads(ALICE, "b", "\0"))
         .as("without an end")
@@ -120,7 +120,7 @@ class AuthStateTest {
         .contains(AuthRefusal.USER_EMPTY);
   }
 
-  /// CVE-2026-33343: etcd did not look into nested transactions.
+  /// CVE-2026-33343: etcd did not check nested transactions.
   @Test
   void nestedTransaction_withForbiddenOperation_isDeniedAsAWhole() {
     for (RequestOp forbidden : List.of(get("z"), put("c"), delete("a", "d"))) {
@@ -145,7 +145,7 @@ class AuthStateTest {
     assertThat(writes(ALICE, allowed.clone().addCompare(compare("w", ""))))
         .contains(AuthRefusal.PERMISSION_DENIED);
     assertThat(writes(ALICE, allowed.clone().addCompare(compare("a", "\0"))))
-        .as("the range of a guard")
+        .as("the range of a compare")
         .contains(AuthRefusal.PERMISSION_DENIED);
     assertThat(writes(ALICE, allowed.clone().addFailure(put("d"))))
         .as("the branch that is not taken")
@@ -170,7 +170,7 @@ class AuthStateTest {
         .contains(AuthRefusal.PERMISSION_DENIED);
   }
 
-  /// Whoever revokes a lease deletes all its keys.
+  /// Revoking a lease deletes all its keys.
   @Test
   void lease_withForeignKeys_canNeitherBeRevokedNorGetFurtherKeys() {
     LogCommand.Builder revoke =
@@ -199,7 +199,7 @@ class AuthStateTest {
     assertThat(showsLease(ALICE)).contains(AuthRefusal.PERMISSION_DENIED);
   }
 
-  /// Which of these requests etcd allows, and why it refuses the others.
+  /// Matches which of these requests etcd allows, and its errors for the others.
   @Test
   void leaseWithoutKeys_shown_needsAnyUser() {
     Requester outdated = new Requester.User("alice", REVISION - 1);
@@ -217,7 +217,7 @@ class AuthStateTest {
     return state.refusal(who, new RequiredAccess.Leases(Right.READ, List.of(LEASE)), leased);
   }
 
-  /// The name comes from a certificate. A certificate may also have none.
+  /// The name comes from a certificate, which may also have no name.
   @Test
   void namesThatNoUserHas_judged_areKnownButHaveNoRights() {
     Requester stranger = new Requester.User("stranger", REVISION);

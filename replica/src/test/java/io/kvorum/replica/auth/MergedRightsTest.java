@@ -13,11 +13,11 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/// Compares the merged permissions of a user with a check that asks each permission for each key.
+/// Compares a user's merged permissions with a brute-force check of each permission against each
+/// key.
 ///
-/// The bounds of ranges are the numbers up to [#KEYS], each as one byte. Between two of them there
-/// are infinitely many keys. For all of these, one is asked: the lower bound with another byte
-/// behind it.
+/// Range bounds are the single bytes up to [#KEYS]. The infinitely many keys between two bounds are
+/// represented by one: the lower bound plus one more byte.
 class MergedRightsTest {
   private static final long SEED = 19;
   private static final int KEYS = 12;
@@ -85,7 +85,7 @@ class MergedRightsTest {
 
   private ByteString endAfter(int start) {
     if (random.nextInt(4) == 0) {
-      return ByteString.EMPTY; // only this key
+      return ByteString.EMPTY; // a single key
     }
     int end = start + 1 + random.nextInt(4);
     return end > KEYS ? NO_END : key(end);

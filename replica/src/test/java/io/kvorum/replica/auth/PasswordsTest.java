@@ -23,7 +23,7 @@ class PasswordsTest {
     assertThat(passwords.hash("pässword", () -> false).get()).as("another salt").isNotEqualTo(hash);
   }
 
-  /// Go's bcrypt, which etcd uses, makes this hash of the password `allmine`.
+  /// The hash of `allmine` produced by Go's bcrypt, which etcd uses.
   @Test
   void hashOfEtcd_checked_matches() throws Exception {
     ByteString hash =
@@ -39,7 +39,7 @@ class PasswordsTest {
         .isTrue();
   }
 
-  /// Stands for users who do not exist or have no password.
+  /// Covers users who do not exist or have no password.
   @Test
   void anyPassword_checkedAgainstNoHash_isWrong() throws Exception {
     assertThat(passwords.matches("", ByteString.EMPTY, () -> false).get()).isFalse();

@@ -18,7 +18,7 @@ import io.kvorum.replica.proto.command.Login;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/// What requests say that they read and write.
+/// Tests the read and write access that requests declare.
 class RequiredAccessTest {
   private static final ByteString A = ByteString.copyFromUtf8("a");
   private static final KeyRange ONLY_A = KeyRange.single(A);
@@ -36,7 +36,7 @@ class RequiredAccessTest {
                     new KeyUse.Attaching(A, new LeaseId(-3)))));
   }
 
-  /// As deep as requests may be. A recursive walk would need the stack of the thread `apply`.
+  /// Uses the maximum nesting depth. A recursive walk would exhaust the `apply` thread's stack.
   @Test
   void nestOfManyTransactions_described_containsTheInnermostGuard() {
     Compare guard = Compare.newBuilder().setKey(A).build();

@@ -73,7 +73,8 @@ class SimpleTokensTest {
     assertThat(tokens.owner("other.44", 7)).isEmpty();
   }
 
-  /// A member that has not applied the login yet has to wait, and not to refuse the client.
+  /// A member that has not yet applied the Authenticate entry must wait instead of rejecting the
+  /// client.
   @Test
   void tokenOfALaterEntry_unknown_mayFollow() {
     assertThat(tokens.mayFollow(SECRET + ".42", 41)).isTrue();

@@ -37,7 +37,7 @@ class CommandCodecTest {
     assertThat(Requester.of(decoded(requester, put()))).isEqualTo(requester);
   }
 
-  /// Without a requester, the encoding is the same as that of programs that do not know this field.
+  /// An anonymous command has the same encoding as in versions that predate the principal field.
   @Test
   void commandOfNobody_encoded_saysNothingAboutIt() {
     LogCommand.Builder usedBefore = put().setMember(true);

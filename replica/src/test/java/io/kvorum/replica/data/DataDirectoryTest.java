@@ -145,7 +145,7 @@ class DataDirectoryTest {
 
     for (int length = 0; length < whole.length() - 1; length++) {
       Files.writeString(identity, whole.substring(0, length));
-      assertThatThrownBy(this::open).as("cut at %d", length).isInstanceOf(DataFailure.class);
+      assertThatThrownBy(this::open).as("truncated at %d", length).isInstanceOf(DataFailure.class);
     }
   }
 

@@ -11,7 +11,7 @@ import java.util.Optional;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
-/// What `--force-new-cluster` needs (decision 12).
+/// Tests the preconditions of `--force-new-cluster` (decision 12).
 class ForcedClusterTest {
   @Test
   void memberThatJoinedAndHasNothingYet_forced_isRefused() {

@@ -33,8 +33,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// A member is killed after each step of installing a snapshot, and starts again (decision 10,
-/// raft-S4). It had applied entry 1, and the snapshot has the state at entry 40 of term 5.
+/// Restarts a member after a crash at each step of snapshot installation (decision 10, raft-S4).
+/// The member has applied entry 1; the snapshot is at index 40, term 5.
 class SnapshotStartTest {
   private static final EntryId LAST = new EntryId(5, 40);
   private static final String RECEIVED = "received-0000000000000005-0000000000000028";
@@ -60,7 +60,7 @@ class SnapshotStartTest {
     return ClusterState.stored(files.store()::meta);
   }
 
-  /// Starts a member, looks at its files, and stops it.
+  /// Starts a member, inspects its storage, and stops it.
   private void start(Look look) throws Exception {
     Foundation bootstrap =
         Foundation.ofFounder("n1", Map.of("n1", ListenUrl.listOf("http://10.9.8.7:2380")), "token");
@@ -80,7 +80,7 @@ class SnapshotStartTest {
     }
   }
 
-  /// Writes a snapshot of another member, which has applied the entries up to `last`, to `place`.
+  /// Writes to `place` another member's snapshot that covers the entries up to `last`.
   private void putSnapshot(EntryId last, Path place) throws IOException {
     Path other = directory.resolve("other-" + last.index());
     try (MvccStore store = MvccStore.open(other, StoreOptions.defaults())) {

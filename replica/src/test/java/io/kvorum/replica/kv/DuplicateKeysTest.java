@@ -20,7 +20,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/// spec/api.md §3.2 "Limits and duplicate rules".
+/// Tests spec/api.md §3.2 "Limits and duplicate rules".
 class DuplicateKeysTest {
 
   static Stream<Arguments> transactions() {

@@ -8,8 +8,8 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 
-/// A simple but slow implementation of the rule in [DuplicateKeys]. It compares every pair of
-/// changes, and looks at where their paths through the nested transactions separate.
+/// A naive reference implementation of [DuplicateKeys]. Compares every pair of changes by where
+/// their paths through the nested transactions diverge.
 final class PairwiseDuplicates {
   private static final Comparator<ByteString> KEY_ORDER =
       ByteString.unsignedLexicographicalComparator();

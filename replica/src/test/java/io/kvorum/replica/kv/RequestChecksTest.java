@@ -28,7 +28,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/// spec/api.md §3.1, §3.2, §4.1 step 7; numbers in the cases are those of spec/api.md §8.
+/// Tests request validation (spec/api.md §3.1, §3.2, §4.1 step 7). Case numbers refer to
+/// spec/api.md §8.
 class RequestChecksTest {
   private static final int MAX_TXN_OPERATIONS = 128;
   private static final RequestOp NO_OPERATION = RequestOp.getDefaultInstance();

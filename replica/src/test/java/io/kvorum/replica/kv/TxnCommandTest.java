@@ -224,8 +224,8 @@ class TxnCommandTest {
         .isEqualTo(bytes("2"));
   }
 
-  /// Reads of ranges are postponed until after the commit. Each still sees the state at its place
-  /// in the transaction.
+  /// Range reads are deferred until after the commit. Each still sees the state at its position in
+  /// the transaction.
   @Test
   void rangesBetweenChanges_readAfterTheCommit_seeTheStateOfTheirPlace() {
     bench.put("a", "1");
@@ -265,7 +265,7 @@ class TxnCommandTest {
         .toList();
   }
 
-  /// If the replaced values are large, they are read after the commit.
+  /// Large previous values are read after the commit.
   @Test
   void previousPairs_large_areReadLateAndAnswered() {
     String large = "x".repeat((int) LateReads.MAX_BYTES_AT_ONCE);
@@ -329,7 +329,7 @@ class TxnCommandTest {
     assertThat(rejectionOf(alsoMissing)).isInstanceOf(Rejection.LeaseNotFound.class);
   }
 
-  /// Case 11, and the special rule for deletes without an upper bound.
+  /// Case 11, and the special rule for open-ended deletes.
   @Test
   void keyDeletedThenKept_inOneTransaction_doesNotBreak() {
     bench.put("a", "1");

@@ -31,7 +31,7 @@ class TxnComparesTest {
   private ApplyBatch batch;
   private WriteTxn state;
 
-  /// Stores every other key. Neighbors mostly agree in their fields, so that many compares hold.
+  /// Stores every other key. Adjacent keys mostly have equal fields so that many compares succeed.
   @BeforeEach
   void fill() {
     store = MvccStore.open(directory, StoreOptions.defaults());

@@ -9,7 +9,7 @@ import io.kvorum.proto.etcd.TxnRequest;
 import java.util.Collections;
 import java.util.List;
 
-/// Creates the requests for these tests.
+/// Factory methods for transaction requests.
 public final class TxnRequests {
   public static final ByteString ZERO = ByteString.copyFrom(new byte[] {0});
 

@@ -23,7 +23,7 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/// Clients send lease requests to member 1. Members 2 and 3 are the leaders, one after the other.
+/// Clients send lease requests to member 1 while members 2 and 3 lead in succession.
 class ForwardingLessorTest {
   private static final MemberId ONE = new MemberId(1);
   private static final MemberId TWO = new MemberId(2);
@@ -48,7 +48,7 @@ class ForwardingLessorTest {
           new ForwardingLessor.Limits(Duration.ofSeconds(7), Duration.ofSeconds(2), 3),
           clock);
 
-  /// The parts of one member that lease requests need.
+  /// The per-member components involved in a lease request.
   private final class Side {
     final Statuses status;
     final HeldRequests member = new HeldRequests();
@@ -187,7 +187,7 @@ class ForwardingLessorTest {
     assertThat(keptAlive.all).containsExactly(new KeepAliveResult.Renewed(60));
   }
 
-  /// The leader was deposed before it could prove its leadership, so its renewal does not count.
+  /// The leader was deposed before it could confirm its leadership, so the renewal is invalid.
   @Test
   void leaderDeposedWhileItRenews_keepAliveIsAskedOfTheNextOne() {
     keepAlive(LEASE_7);

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Tests how a leader renews and expires leases (spec/api.md §3.4). The test controls the time.
+/// Tests how a leader renews and expires leases (spec/api.md §3.4), using a manual clock.
 class LeaseKeeperTest {
   private static final LeaseId LEASE_7 = new LeaseId(7);
 

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Tests when a member may answer lease requests. At first it is the leader of term 3.
+/// Tests when a member can respond to lease requests. It starts as the leader of term 3.
 class LocalLessorTest {
   private static final LeaseId LEASE_7 = new LeaseId(7);
   private static final MemberId SUCCESSOR = new MemberId(2);
@@ -54,7 +54,7 @@ class LocalLessorTest {
   void renewed_isAnsweredWhenItIsProvenThatTheMemberLedAfterwards() {
     grant(60);
     keepAlive();
-    assertThat(reads.waiting()).as("a proof from before says nothing").isZero();
+    assertThat(reads.waiting()).as("an earlier leadership confirmation does not count").isZero();
 
     bench.serveRequests();
     assertThat(reads.need()).isEqualTo(Need.LEASES);
@@ -66,8 +66,7 @@ class LocalLessorTest {
     assertThat(reads.waiting()).isZero();
   }
 
-  /// Another member has applied the revoke and answered its client before the leader has applied
-  /// it.
+  /// Another member applied the revoke and responded to its client before the leader applied it.
   @Test
   void leaseRevokedButNotYetHere_keptAlive_isGone() {
     grant(60);
@@ -81,7 +80,7 @@ class LocalLessorTest {
     assertThat(keptAlive.all).containsExactly(new KeepAliveResult.NotFound());
   }
 
-  /// The next leader does not know about this renewal, so no client may be told about it.
+  /// The next leader does not know about this renewal, so it must not be acknowledged.
   @Test
   void deposedLeader_hasRenewed_doesNotAnswer() {
     grant(60);
@@ -108,7 +107,7 @@ class LocalLessorTest {
     assertThat(reads.waiting()).isZero();
   }
 
-  /// Another member has applied the grant and answered its client before the leader has applied it.
+  /// Another member applied the grant and responded to its client before the leader applied it.
   @Test
   void leaseGrantedButNotAppliedHere_keptAlive_isRenewed() {
     keepAlive();
@@ -117,7 +116,7 @@ class LocalLessorTest {
 
     grant(60);
     bench.serveRequests();
-    assertThat(keptAlive.all).as("the renewal that counts is not proven").isEmpty();
+    assertThat(keptAlive.all).as("leadership is not confirmed for the latest renewal").isEmpty();
     confirm();
 
     assertThat(keptAlive.all).containsExactly(new KeepAliveResult.Renewed(60));

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kvorum.raft.peer.PeerLimits;
 import org.junit.jupiter.api.Test;
 
-/// Checks the sizes that depend on each other.
+/// Checks that interdependent size limits are consistent.
 class RequestSizesTest {
   private static final long HEAP_BYTES = 512L << 20;
 

@@ -132,7 +132,7 @@ class AlarmCommandsTest {
     assertThat(bench.rejection(put())).isEqualTo(new Rejection.NoSpace());
   }
 
-  /// A grant that is refused for its TTL if no alarm is raised.
+  /// Returns a grant that, with no alarm active, is rejected for its TTL.
   private static LogCommand.Builder grantTooLong() {
     return LogCommand.newBuilder()
         .setLeaseGrant(LeaseGrantRequest.newBuilder().setID(7).setTTL(9_000_000_001L));

@@ -19,8 +19,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/// The rules of spec/operations.md §5.9. Member 1 compares its data with the others' at revision
-/// 40, after a compaction at 30. When it hashes its keys again, it has reached revision 45.
+/// Tests the corruption checks (spec/operations.md §5.9). Member 1 compares its hash with its
+/// peers' at revision 40, after a compaction at 30. It is at revision 45 when it rehashes.
 class HashRulesTest {
   private static final MemberId ONE = new MemberId(1);
   private static final MemberId TWO = new MemberId(2);

@@ -54,8 +54,7 @@ class KeyHashesTest {
     var _ = batch.commit(store.appliedIndex() + 1, 1);
   }
 
-  /// Requests the hash of a new compaction, and returns once it is computed: the second hash has to
-  /// wait for the first.
+  /// Triggers hashing of a new compaction and waits for it by queuing a second hash behind it.
   private void tick() {
     hashes.tick();
     hashes.at(0).join();
@@ -122,8 +121,7 @@ class KeyHashesTest {
         .containsExactlyElementsOf(LongStream.rangeClosed(4, 13).map(i -> 17 - i).boxed().toList());
   }
 
-  /// Members must compute the same hash at a compaction, no matter what they have deleted and
-  /// written since.
+  /// All members must compute the same compaction hash, regardless of later writes and deletes.
   @Test
   void compaction_hashedEarlyOrLate_isTheSame() {
     put("a");

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Tests automatic compaction against spec/operations.md §5.8. The test controls the time.
+/// Tests auto-compaction (spec/operations.md §5.8) with a manual clock.
 class ScheduledCompactionsTest {
   private static final Duration MINUTE = Duration.ofMinutes(1);
 

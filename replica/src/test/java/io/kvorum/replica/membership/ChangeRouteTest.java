@@ -35,7 +35,7 @@ import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/// Clients send changes to member 1, while member 2 is the leader.
+/// Clients send membership changes to member 1 while member 2 is the leader.
 class ChangeRouteTest {
   private static final MemberId ONE = new MemberId(1);
   private static final MemberId TWO = new MemberId(2);
@@ -176,7 +176,7 @@ class ChangeRouteTest {
 
     assertThat(two.raft.all).hasSize(1);
     assertThat(two.leader.refused(two.raft.all.getFirst().token(), ProposalRefusal.CHANGE_PENDING))
-        .as("answered before")
+        .as("already completed")
         .isFalse();
   }
 

@@ -7,8 +7,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/// The rules for URL lists in spec/operations.md §1.1, and for socket files in spec/operations.md
-/// §5.14.
+/// Tests URL lists (spec/operations.md §1.1) and Unix socket URLs (spec/operations.md §5.14).
 class ListenUrlTest {
 
   @Test

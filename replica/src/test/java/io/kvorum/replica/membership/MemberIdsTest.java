@@ -6,7 +6,7 @@ import io.kvorum.raft.membership.MemberId;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/// Tests member and cluster ids. The expected ones come from a running etcd.
+/// Tests member and cluster IDs against values captured from etcd.
 class MemberIdsTest {
   @Test
   void peerUrlAndToken_hashed_giveTheIdsOfEtcd() {

@@ -26,8 +26,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/// Tests the checks of spec/operations.md §5.6. Members 1 to n are voters, and this is member 1. A
-/// member has a name if it has started.
+/// Tests the checks in spec/operations.md §5.6. Members 1 to n are voters and member 1 is the local
+/// member. Only started members have a name.
 class ReconfigurationTest {
   private static final MemberId SELF = new MemberId(1);
 
@@ -73,7 +73,7 @@ class ReconfigurationTest {
 
   @ParameterizedTest
   @CsvSource({
-    "1, 1, ''", // a single member can always add its second one
+    "1, 1, ''", // a single-member cluster can always add a second member
     "2, 1, NOT_ENOUGH_STARTED",
     "3, 2, NOT_ENOUGH_STARTED", // four voters need three
     "3, 3, ''",
@@ -105,7 +105,7 @@ class ReconfigurationTest {
   /// The new learner counts as a voter that is not connected.
   @ParameterizedTest
   @CsvSource({
-    "1, 1, ''", // a single member can always add its second one
+    "1, 1, ''", // a single-member cluster can always add a second member
     "2, 1, UNHEALTHY",
     "2, 2, ''",
     "3, 2, UNHEALTHY", // four voters need three
@@ -179,13 +179,12 @@ class ReconfigurationTest {
     assertThat(Reconfiguration.ofLeader(promoting(8).build(), leader, matches))
         .contains(MembershipRefusal.LEARNER_NOT_READY);
     assertThat(Reconfiguration.ofLeader(promoting(SELF.value()).build(), leader, matches))
-        .as("the leader, which is refused for being no learner")
+        .as("the leader, rejected because it is not a learner")
         .isEmpty();
     assertThat(Reconfiguration.ofLeader(removing(8).build(), leader, matches)).isEmpty();
   }
 
-  /// The change contains the maximum number of learners, because the state machine checks it when
-  /// it applies the change.
+  /// The change carries the learner limit because the state machine enforces it at apply time.
   @Test
   void learner_thatHasBeenAwayForLong_takesNobodysPlace() {
     voters(1, 1);
@@ -199,7 +198,7 @@ class ReconfigurationTest {
     connect(2);
     assertThat(mostLearners()).isEqualTo(1);
     connections.disconnected(new MemberId(2), INCOMING);
-    assertThat(mostLearners()).as("away for a moment").isEqualTo(1);
+    assertThat(mostLearners()).as("briefly disconnected").isEqualTo(1);
   }
 
   private int mostLearners() {

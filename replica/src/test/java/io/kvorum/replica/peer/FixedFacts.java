@@ -4,7 +4,7 @@ import io.kvorum.mvcc.HashResult;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 
-/// Answers every request for a hash with the same one, unless the member is busy.
+/// Returns a fixed hash for every request, unless marked busy.
 public final class FixedFacts {
   static final int HASH = 4711;
   public static final PeerAnswer.Version VERSION = new PeerAnswer.Version("3.7.0", 2);

@@ -8,7 +8,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.Executor;
 
-/// Holds the questions of other members until the test answers them.
+/// Queues peer requests until the test responds to them.
 final class HeldQuestions implements PeerHandler {
   final List<Asked<PeerAnswer.KeepAlive>> keepAlives = new ArrayList<>();
   final List<Asked<PeerAnswer.TimeToLive>> timesToLive = new ArrayList<>();

@@ -11,8 +11,8 @@ import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.Executor;
 
-/// Holds the lease requests that a member has to answer itself, until the test answers them. Only
-/// the list of leases is answered immediately.
+/// Queues local lease requests until the test responds to them. Only listing leases completes
+/// immediately.
 public final class HeldRequests implements Lessor {
   public final Queue<Asked<KeepAliveResult>> keepAlives = new ArrayDeque<>();
   public final Queue<Asked<TimeToLiveResult>> timesToLive = new ArrayDeque<>();

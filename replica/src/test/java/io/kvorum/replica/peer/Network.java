@@ -13,13 +13,13 @@ import java.util.Queue;
 import java.util.Set;
 import java.util.TreeMap;
 
-/// Delivers notes between members when the test says so.
+/// An in-memory network that delivers peer messages on demand.
 public final class Network {
   private final Map<MemberId, Joined> members = new TreeMap<>();
   private final Queue<Sent> underWay = new ArrayDeque<>();
   private final Set<MemberId> unreachable = new HashSet<>();
 
-  /// All notes that were sent, including those that were not delivered.
+  /// Every message sent, delivered or not.
   public final List<Sent> all = new ArrayList<>();
 
   record Sent(MemberId from, MemberId to, ByteString bytes) {
@@ -34,12 +34,12 @@ public final class Network {
 
   private record Joined(PeerCalls calls, PeerHandler answers) {}
 
-  /// @param answers answers the questions of other members
+  /// @param answers handles incoming peer requests
   public void join(MemberId member, PeerCalls calls, PeerHandler answers) {
     members.put(member, new Joined(calls, answers));
   }
 
-  /// Returns the transport with which a member sends notes to the others.
+  /// Returns the outbound transport of a member.
   public PeerCalls.Transport of(MemberId from) {
     return (to, bytes) -> {
       if (unreachable.contains(to)) {
@@ -52,13 +52,13 @@ public final class Network {
     };
   }
 
-  /// Makes a member unreachable. Notes that are on their way to it are lost.
+  /// Makes a member unreachable and drops the messages in flight to it.
   public void cut(MemberId to) {
     unreachable.add(to);
     underWay.removeIf(sent -> sent.to().equals(to));
   }
 
-  /// Drops all notes that are on their way.
+  /// Drops all in-flight messages.
   public void lose() {
     underWay.clear();
   }

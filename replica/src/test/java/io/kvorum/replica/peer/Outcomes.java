@@ -3,7 +3,7 @@ package io.kvorum.replica.peer;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Records the answers and failures of questions.
+/// Records the responses and failures of peer requests.
 final class Outcomes<A extends PeerAnswer> implements PeerCalls.Callback<A> {
   final List<Object> all = new ArrayList<>();
 

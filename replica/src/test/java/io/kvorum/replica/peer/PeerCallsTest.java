@@ -22,7 +22,7 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/// Member 1 asks questions, and member 2 answers them. Member 3 must not influence the outcome.
+/// Member 1 sends requests to member 2. Member 3 must not affect the outcome.
 class PeerCallsTest {
   private static final MemberId ASKER = new MemberId(1);
   private static final MemberId PEER = new MemberId(2);
@@ -126,7 +126,7 @@ class PeerCallsTest {
     assertThat(ofStranger.all).isEmpty();
   }
 
-  /// A lost connection must not fail a question that has not been sent yet.
+  /// A lost connection must not fail a request that has not been sent yet.
   @Test
   void connectionLostBeforeTheQuestionIsSent_itIsSent() {
     asker.ask(PEER, new PeerQuestion.KeepAlive(LEASE_7), TIMEOUT, loop, outcomes);

@@ -18,7 +18,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/// Member 1 asks members 2 and 3 for their status.
+/// Member 1 queries the status of members 2 and 3.
 class PeerPollTest {
   private static final MemberId ASKER = new MemberId(1);
   private static final MemberId TWO = new MemberId(2);
@@ -46,7 +46,7 @@ class PeerPollTest {
     return members.build();
   }
 
-  /// Creates a member that knows no leader.
+  /// Creates a member with no known leader.
   private PeerCalls calls(MemberId self, FixedFacts facts) {
     Statuses status = new Statuses(self);
     PeerCalls calls =

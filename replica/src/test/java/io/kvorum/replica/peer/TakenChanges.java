@@ -11,7 +11,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Supplier;
 
-/// Records the membership changes and transfers that the leader's Raft node is asked for.
+/// Records the membership changes and leadership transfers submitted to the leader's Raft node.
 public final class TakenChanges implements Leadership {
   public final List<Taken> all = new ArrayList<>();
   public final Map<MemberId, Long> matched = new TreeMap<>();

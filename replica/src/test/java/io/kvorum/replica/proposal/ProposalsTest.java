@@ -32,7 +32,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/// Checks that every proposal has exactly one outcome, and which one (raft-B3, raft-B4).
+/// Checks that every proposal completes exactly once, with the right outcome (raft-B3, raft-B4).
 class ProposalsTest {
   private static final MemberId MEMBER_5 = new MemberId(5);
   private static final Proposer SELF = new Proposer(MEMBER_5, 3);
@@ -151,10 +151,9 @@ class ProposalsTest {
     assertThat(outcome.events).containsExactly(new ProposalFailure.NoLeader());
   }
 
-  /// The thread `raft` iterates over the parked commands and proposes them while the thread `clock`
-  /// fails them. In this test, all of them fail while `raft` proposes the first one. The next
-  /// command has its token in the same bucket of the map, so the iteration still returns it after
-  /// it was removed.
+  /// The `raft` thread proposes parked commands while the `clock` thread fails them. Here they all
+  /// fail while `raft` is proposing the first. The next command's token is in the same map bucket,
+  /// so the iterator still returns it after its removal.
   @Test
   void parkedCommandsTimeOut_leaderAppearsMeanwhile_whatIsNotDoneIsNotProposed() {
     submitPut("a");
@@ -298,8 +297,8 @@ class ProposalsTest {
                 AuthChange.newBuilder().setEnable(AuthEnableRequest.getDefaultInstance())));
   }
 
-  /// The size limit for clients does not apply to the member's own commands. Otherwise it would
-  /// propose this one again for ever.
+  /// The client size limit does not apply to internal commands. Otherwise the member would retry
+  /// this one forever.
   @Test
   void expiryOfManyLeases_largerThanTheLimit_reachesTheLog() {
     proposals = proposalsWith(LIMITS.withSizes(new RequestSizes(40)));
@@ -345,7 +344,7 @@ class ProposalsTest {
     assertThat(late.events).containsExactly(new ProposalFailure.StoppedBefore());
   }
 
-  /// A late refusal for a command of an earlier boot must not fail a command of this boot.
+  /// A late rejection of a command from an earlier boot must not fail a command from this boot.
   @Test
   void memberStartedAgain_tokensAreOthersThanBefore() {
     submitPut("a");
@@ -356,7 +355,7 @@ class ProposalsTest {
     assertThat(tokens.get(1)).isGreaterThan(tokens.get(0));
   }
 
-  /// Returns the identity of a proposal by its position.
+  /// Returns the ID of the proposal at the given position.
   private ProposalId idOf(int proposal) {
     return new ProposalId(SELF, tokens.get(proposal) - (SELF.bootEpoch() << 32));
   }

@@ -35,7 +35,7 @@ class LeadershipProofTest {
     assertThat(outcomes).containsExactly("proven");
   }
 
-  /// The read was confirmed all the same: by the successor, who was asked by then.
+  /// The read is still confirmed, but by the new leader.
   @Test
   void leaderDeposedMeanwhile_readConfirmed_isNotProven() {
     status.lead(3);
@@ -60,8 +60,8 @@ class LeadershipProofTest {
     assertThat(outcomes).containsExactly(ReadFailure.LEADER_CHANGED);
   }
 
-  /// The only member of a cluster reads at once, so an answer may be there before `prove` returns.
-  /// As long as other event loops ask meanwhile, nothing may pile up on the stack.
+  /// In a single-member cluster a read can complete before `prove` returns. The stack must not grow
+  /// while other event loops keep submitting requests.
   @Test
   void otherLoopsAskWhileAnswersLeave_readsAreReadyAtOnce_allAreAnswered() {
     status.lead(3);
@@ -98,7 +98,7 @@ class LeadershipProofTest {
     assertThat(proof.term()).isEmpty();
   }
 
-  /// An event loop that gets another request whenever it is handed an answer.
+  /// An event loop that submits another request each time it receives a response.
   private final class BusyLoop implements Executor {
     private final int requests;
     private Runnable onAnswer = () -> {};
